@@ -2,6 +2,7 @@
 /* Sends requests, and reports failures with their cause and the next step. */
 #include "cli/cli.h"
 #include "cli/dry_run.h"
+#include "cli/firewall/wait.h"
 #include "cli/output/effects.h"
 #include "cli/parse/commands.h"
 #include "cli/output/format.h"
@@ -277,7 +278,9 @@ static enum hv_rc finish(struct cli *cli, const Hv__Command *command,
 		rc = cli_wait_fence(cli, r->op, &named, &ended);
 	else if (cli->options.wait && r->op)
 		rc = cli_wait_op(cli, r->op, &named, &ended);
-	else if (!cli->options.json)
+	else if (cli->options.wait && command->body_case == HV__COMMAND__BODY_FIREWALL_SET)
+		rc = firewall_wait(cli, r->index, named.subject);
+	if (rc == HV_OK && !(cli->options.wait && r->op) && !cli->options.json)
 		show_accepted(cli, r->op, &named);
 	outcome_tell(cli, outcome, named.subject);
 	if (rc == HV_OK && !warns_first)

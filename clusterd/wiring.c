@@ -335,6 +335,7 @@ static void send_host_setup(struct clusterd *d, const struct cluster *c, bool cu
 		watchlist_send_networks(d->watchlist, c, &d->list);
 		watchlist_send_devices(d->watchlist, c, driver_self(d->driver));
 		firewall_mirror_send(&d->firewall, c, kept_cache_main(), to_hypervisord, d);
+		firewall_mirror_confirm(&d->firewall, c, to_hypervisord, d);
 		dhcp_mirror_send(&d->dhcp, c, kept_cache_main(), driver_self(d->driver),
 				 to_hypervisord, d);
 	}

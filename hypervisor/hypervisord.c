@@ -518,9 +518,13 @@ static void take_storages(struct hypervisord *h, const Hv__HvRequest *r)
 	}
 }
 
-static void take_firewall(struct hypervisord *h, const Hv__HvFirewall *wanted)
+static void take_firewall(struct hypervisord *h, const Hv__HvRequest *r)
 {
-	firewall_want(wanted);
+	if (r->body_case == HV__HV_REQUEST__BODY_FIREWALL_INDEX) {
+		firewall_is_of(r->firewall_index);
+		return;
+	}
+	firewall_want(r->firewall);
 	filter_survey_soon(h->conn, NULL);
 	fitness_watch_firewall_changed(h->fitness);
 }
@@ -595,7 +599,8 @@ static void on_request(const Hv__HvRequest *r, void *user)
 		archive_take(r);
 		break;
 	case HV__HV_REQUEST__BODY_FIREWALL:
-		take_firewall(h, r->firewall);
+	case HV__HV_REQUEST__BODY_FIREWALL_INDEX:
+		take_firewall(h, r);
 		break;
 	case HV__HV_REQUEST__BODY__NOT_SET: /* a request that only a later version knows */
 	case _HV__HV_REQUEST__BODY__CASE_IS_INT_SIZE:

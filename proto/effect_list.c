@@ -124,6 +124,8 @@ void effect_word(Hv__Effect *e)
 			buffer_add(&text, at, 1);
 	if (*e->detail)
 		buffer_printf(&text, ": %s", e->detail);
+	if (*e->object && (kind == &kinds[EFFECT_PORT_OPENS] || kind == &kinds[EFFECT_PORT_CLOSES]))
+		buffer_printf(&text, ", on %s", e->object);
 	message_set(&e->text, text.data);
 }
 

@@ -48,8 +48,8 @@
 	X(STORAGE_DRAIN_STEP,      0, 0) \
 	X(TRASH_NOTE,              0, 0) \
 	X(IMAGE_CHANGE,            0, 0) \
-	X(NETWORK_ADD,             PLACES, 0) \
-	X(NETWORK_REMOVE,          PLACES, 0) \
+	X(NETWORK_ADD,             PLACES | TOPIC(FIREWALL), 0) \
+	X(NETWORK_REMOVE,          PLACES | TOPIC(FIREWALL), 0) \
 	X(DEVICE_ADD,              PLACES, 0) \
 	X(DEVICE_REMOVE,           PLACES, 0) \
 	X(PROJECT_SET,             0, 0) \

@@ -64,10 +64,9 @@ static bool may_be_routed(const Hv__FilterPeer *bridge, const struct firewall_en
 			    any_has(bridge->subnets, bridge->n_subnets, &end->address, true));
 }
 
-static bool peer_has(const struct passage *p, const Hv__FilterPeer *peer, bool bans)
+bool firewall_peer_has(const Hv__FilterPolicy *policy, const Hv__FilterPeer *peer,
+		       const char *bridge, const struct firewall_end *end, bool bans)
 {
-	const struct firewall_end *end = p->other;
-	const char *bridge = p->own->port->bridge;
 	const struct rule_texts here = firewall_peer_placed(peer, bridge);
 
 	for (size_t i = 0; i < here.count; i++)
@@ -81,7 +80,7 @@ static bool peer_has(const struct passage *p, const Hv__FilterPeer *peer, bool b
 	       any_has(peer->addresses, peer->n_addresses, &end->address, false) ||
 	       (here.count < peer->n_placed &&
 		any_has(peer->routed, peer->n_routed, &end->address, false) &&
-		may_be_routed(firewall_bridge_peer(p->policy, bridge), end));
+		may_be_routed(firewall_bridge_peer(policy, bridge), end));
 }
 
 static bool service_matches(const struct passage *p, const struct firewall_rule *r)
@@ -102,7 +101,8 @@ static bool peer_matches(const struct passage *p, const char *group, const struc
 	const Hv__FilterPeer *peer = name ? firewall_peer(p->policy, name) : NULL;
 
 	if (name)
-		return peer && peer_has(p, peer, bans);
+		return peer &&
+		       firewall_peer_has(p->policy, peer, p->own->port->bridge, p->other, bans);
 	if (r->peer == PEER_ANY)
 		return true;
 	if (r->first.family != p->q->family)

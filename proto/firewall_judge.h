@@ -53,6 +53,10 @@ struct firewall_verdict {
 	size_t n_steps;
 };
 
+/* Does a NIC on this bridge take `end` for one of the peer's NICs? `bans`: for a deny or a block. */
+bool firewall_peer_has(const Hv__FilterPolicy *policy, const Hv__FilterPeer *peer,
+		       const char *bridge, const struct firewall_end *end, bool bans);
+
 /* Follows the first packet of a connection, and its answer. */
 struct firewall_verdict firewall_judge(const Hv__FilterPolicy *policy,
 				       const struct firewall_question *q);

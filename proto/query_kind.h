@@ -109,7 +109,7 @@ enum query_flag {
 	X(3702, LUN_CHANGE, lun_change, LunChange, lun_change, LunStorage, lun_storage, ADMIN, 3600, 0) \
 	X(700, STORAGE_SPACE, storage_space, SpaceQuery, space_query, HostSpace, host_space, VIEWER, 5, QUERY_READS | QUERY_MAIN_LOOP) \
 	X(1300, NETWORKS, networks, NetworkQuery, network_query, HostNetworks, host_networks, VIEWER, 30, QUERY_READS) \
-	X(4100, FIREWALL, firewall, FilterCountQuery, filter_count_query, FilterCounts, filter_counts, VIEWER, 20, QUERY_READS) \
+	X(4100, FIREWALL, firewall, FilterCountQuery, filter_count_query, FilterCounts, filter_counts, VIEWER, 50, QUERY_READS) \
 	X(3100, NAMED_DEVICES, named_devices, DeviceQuery, device_query, HostUnits, host_units, VIEWER, 30, QUERY_READS) \
 	X(900, BACKUP_TARGET, backup_target, BackupQuery, backup_query, BackupTargetState, backup_target_state, ADMIN, 60, 0) \
 	X(2240, BACKUP_REKEY, backup_rekey, BackupQuery, backup_query, BackupRekeyed, backup_rekeyed, ADMIN, 1800, 0) \

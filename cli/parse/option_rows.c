@@ -537,6 +537,8 @@ const struct option_row option_rows[N_OPTIONS] = {
 		"a note for the list of groups"},
 	[OPT_FIREWALL_FORCE] = {"force", 0, FLAG, FIELD(force), 0, 0, NULL,
 		"also if it has VMs, which lose it, or if rules name it"},
+	[OPT_FIREWALL_WAIT] = {"wait", 'w', FLAG, FIELD(wait), 0, 0, NULL,
+		"return when each host that is up has the rules in force"},
 	[OPT_FIREWALL_OF_VM] = {"vm", 0, TEXT, FIELD(vm), 0, 0, "VM",
 		"only this VM's groups, and the packets that its NICs have dropped"},
 	[OPT_FIREWALL_FROM] = {"from", 0, TEXT, FIELD(from), 0, 0, "VM|IP",

@@ -3,91 +3,33 @@
  * Ports that open or close, guards that go, and VMs that leave a group. Thousands of VMs have the same
  * groups, so the ports are compared once for each pair of lists.
  */
-#include "clusterd/effects/ports.h"
-#include "resource/effects/comparison.h"
+#include "clusterd/effects/peer_vms.h"
+#include "clusterd/effects/trial_nics.h"
+#include "clusterd/network/nic_facts.h"
+#include "resource/state/network.h"
+#include "resource/state/vm_fitness.h"
 
 #include <string.h>
 
-#define PEER_KINDS_MAX 32
-
+/* Of the VMs with the same groups before and after, or of their NICs on one bridge. */
 struct shared_changes {
 	char *key;
+	bool needs_nics; /* their NICs may differ, so `changes` lacks the ports */
 	struct port_changes changes;
-};
-
-/* VMs that join and leave the same tags, projects and groups which rules name. */
-struct changed_peers {
-	struct peers before, after;
-	char *key;
-	const char *first;
-	size_t count;
 };
 
 struct firewall_look {
 	struct comparison *cmp;
 	struct set shared;
-	struct changed_peers peers[PEER_KINDS_MAX];
-	size_t n_peers;
+	struct peer_vms peers;
 };
 
-/* ---- peers */
-
-static struct name_list used_keys(const struct comparison *cmp, const struct cluster *c,
-				  const struct vm *vm)
-{
-	_cleanup_name_list_ struct name_list groups = firewall_groups_of(c, vm);
-	struct name_list keys = firewall_keys_of(vm, &groups);
-
-	for (size_t i = keys.count; i-- > 0;)
-		if (!firewall_user_of(cmp->after, keys.at[i], FIREWALL_ALLOWS | FIREWALL_DENIES))
-			name_list_remove(&keys, keys.at[i]);
-	return keys;
-}
-
-/* NULL: both are the same, and `unless_same` is set. The caller frees. */
-static char *key_of(const struct name_list *before, const struct name_list *after, bool unless_same)
-{
-	_cleanup_free_ char *was = name_list_text(before), *is = name_list_text(after);
-
-	if (unless_same && strcmp(was ? was : "", is ? is : "") == 0)
-		return NULL;
-	return hv_xasprintf("%s>%s", was ? was : "", is ? is : "");
-}
-
-static void note_peer(struct firewall_look *look, const struct vm *was, const struct vm *is)
-{
-	struct comparison *cmp = look->cmp;
-	_cleanup_name_list_ struct name_list before = used_keys(cmp, cmp->before, was);
-	_cleanup_name_list_ struct name_list after = used_keys(cmp, cmp->after, is);
-	_cleanup_free_ char *key = key_of(&before, &after, true);
-
-	if (!key)
-		return;
-	for (size_t i = 0; i < look->n_peers; i++)
-		if (strcmp(look->peers[i].key, key) == 0) {
-			look->peers[i].count++;
-			return;
-		}
-	if (look->n_peers == PEER_KINDS_MAX) {
-		comparison_gives_up(cmp, TOPIC_FIREWALL);
-		return;
-	}
-	look->peers[look->n_peers++] = (struct changed_peers){
-	    {.names = before}, {.names = after}, steal_ptr(key), is->name, 1};
-	before = after = (struct name_list){0};
-}
-
-static void compare_for_peers(const struct firewall_look *look, const struct vm_rules *rules,
-			      struct port_changes *changes)
-{
-	for (const struct changed_peers *p = look->peers; p < look->peers + look->n_peers; p++) {
-		_cleanup_free_ char *who =
-		    p->count > 1 ? hv_xasprintf("VM %s and %zu more", p->first, p->count - 1)
-				 : hv_xasprintf("VM %s", p->first);
-
-		ports_compare_peers(rules, &p->before, &p->after, who, changes);
-	}
-}
+/* `was` is NULL for a new VM, which had no ports. */
+struct vm_change {
+	const struct vm *was, *is;
+	struct name_list before, after; /* its groups */
+	char *key;
+};
 
 /* ---- ports */
 
@@ -125,7 +67,7 @@ static void add_if_voided(const struct comparison *cmp, const struct name_list *
 		    EFFECT_VM_STAYS_OPEN,
 		    hv_xasprintf("another group than %s allows all or nearly all ports",
 				 after->at[i]),
-		    true};
+		    true, NULL};
 	}
 }
 
@@ -135,67 +77,151 @@ static int shared_cmp(const void *a, const void *b)
 		      ((const struct shared_changes *)b)->key);
 }
 
-static void add_networks(const struct cluster *c, const struct name_list *groups,
-			 struct name_list *to)
+/* Takes `key`. */
+static struct shared_changes *shared_for(struct firewall_look *look, char *key, bool *ret_is_new)
 {
-	for (size_t i = 0; i < groups->count; i++) {
-		const struct firewall_group *g = cluster_firewall_group(c, groups->at[i]);
+	struct shared_changes like = {.key = key}, *shared = set_find(&look->shared, &like);
 
-		for (size_t k = 0; g && k < g->n_networks; k++)
-			name_list_add(to, g->networks[k]);
-	}
+	*ret_is_new = !shared;
+	if (shared)
+		free(key);
+	else
+		set_add(&look->shared, shared = hv_xmemdup(&like, sizeof(like)));
+	return shared;
 }
 
-/* `network` NULL: those that no group of the VM names. `place` may be NULL. */
-static void compare_on(const struct firewall_look *look, const struct vm *was, const struct vm *is,
-		       const char *network, const char *place, struct port_changes *changes)
+static const char *network_name(const struct cluster *c, const char *bridge)
 {
-	_cleanup_vm_rules_ struct vm_rules old = vm_rules_of(look->cmp->before, was, network);
-	_cleanup_vm_rules_ struct vm_rules new = vm_rules_of(look->cmp->after, is, network);
-	const size_t first = changes->count;
+	const struct network *net = bridge ? cluster_network_on(c, bridge) : NULL;
 
-	ports_compare(&old, &new, changes);
-	compare_for_peers(look, &new, changes);
-	for (size_t i = first; place && i < changes->count; i++) {
-		_cleanup_free_ char *detail = changes->at[i].detail;
-
-		changes->at[i].detail = hv_xasprintf("%s, on %s", detail, place);
-	}
+	return net ? net->name : NULL;
 }
 
-/* `was` is NULL for a new VM, which had no ports. */
-static const struct port_changes *changes_of(struct firewall_look *look, const struct vm *was,
-					     const struct vm *is, const struct name_list *before,
-					     const struct name_list *after)
+/* The bridges are NULL if all NICs fare alike. */
+static void compare_on(struct firewall_look *look, const struct vm_change *vm, const char *former,
+		       const char *bridge, struct port_changes *changes)
 {
-	const struct comparison *cmp = look->cmp;
-	_cleanup_free_ char *lists = key_of(before, after, false);
-	/* The project decides whether a VM lacks a group that it names. */
-	_cleanup_free_ char *key = hv_xasprintf("%s %s %s", lists,
-						!was	       ? "+"
-						: was->project ? was->project
-							       : "",
-						is->project ? is->project : "");
-	struct shared_changes *shared =
-	    set_find(&look->shared, &(struct shared_changes){.key = key});
-	_cleanup_name_list_ struct name_list networks = {0};
+	const struct cluster *before = look->cmp->before, *after = look->cmp->after;
+	_cleanup_vm_rules_ struct vm_rules old =
+	    vm_rules_of(before, vm->was, network_name(before, former));
+	_cleanup_vm_rules_ struct vm_rules new =
+	    vm_rules_of(after, vm->is, network_name(after, bridge));
+
+	if (!ports_compare(&old, &new, changes))
+		comparison_gives_up(look->cmp, TOPIC_FIREWALL);
+	if (bridge)
+		peer_vms_compare(&look->peers,
+				 &(struct filtered_nic){{&old, &new}, {former, bridge}}, changes);
+}
+
+static bool needs_nics(const struct firewall_look *look, const struct vm_change *vm)
+{
+	const struct cluster *states[] = {look->cmp->before, look->cmp->after};
+	const struct name_list *groups[] = {&vm->before, &vm->after};
+	_cleanup_vm_rules_ struct vm_rules old = vm_rules_of(states[0], vm->was, NULL);
+	_cleanup_vm_rules_ struct vm_rules new = vm_rules_of(states[1], vm->is, NULL);
+	const bool rules_change = !vm_rules_equal(&old, &new);
+
+	for (size_t side = 0; side < ARRAY_SIZE(states); side++) {
+		for (size_t i = 0; i < groups[side]->count; i++) {
+			const struct firewall_group *g =
+			    cluster_firewall_group(states[side], groups[side]->at[i]);
+
+			if (g && (g->n_networks || peer_vms_concern(&look->peers, g, rules_change)))
+				return true;
+		}
+	}
+	return false;
+}
+
+static const struct shared_changes *changes_of_vm(struct firewall_look *look,
+						  const struct vm_change *vm)
+{
+	bool is_new;
+	struct shared_changes *shared = shared_for(look, hv_xstrdup(vm->key), &is_new);
 	_cleanup_vm_rules_ struct vm_rules new = {0};
 
-	if (shared)
-		return &shared->changes;
-	shared = hv_xcalloc(1, sizeof(*shared));
-	shared->key = steal_ptr(key);
-	set_add(&look->shared, shared);
-	add_networks(cmp->before, before, &networks);
-	add_networks(cmp->after, after, &networks);
-	for (size_t i = 0; was && i < networks.count; i++)
-		compare_on(look, was, is, networks.at[i], networks.at[i], &shared->changes);
-	if (was)
-		compare_on(look, was, is, NULL, networks.count ? "other networks" : NULL,
-			   &shared->changes);
-	new = vm_rules_of(cmp->after, is, NULL);
-	add_if_voided(cmp, before, after, &new, &shared->changes);
+	if (!is_new)
+		return shared;
+	shared->needs_nics = vm->was && needs_nics(look, vm);
+	if (vm->was && !shared->needs_nics)
+		compare_on(look, vm, NULL, NULL, &shared->changes);
+	new = vm_rules_of(look->cmp->after, vm->is, NULL);
+	add_if_voided(look->cmp, &vm->before, &vm->after, &new, &shared->changes);
+	return shared;
+}
+
+static const struct port_changes *changes_of_nic(struct firewall_look *look,
+						 const struct vm_change *vm, const char *former,
+						 const char *bridge)
+{
+	bool is_new;
+	struct shared_changes *shared =
+	    shared_for(look, hv_xasprintf("%s %s>%s", vm->key, former, bridge), &is_new);
+
+	if (is_new)
+		compare_on(look, vm, former, bridge, &shared->changes);
 	return &shared->changes;
+}
+
+static bool has_change(const struct port_changes *changes, const struct port_change *p)
+{
+	for (size_t i = 0; i < changes->count; i++)
+		if (changes->at[i].kind == p->kind && strcmp(changes->at[i].detail, p->detail) == 0)
+			return true;
+	return false;
+}
+
+/* `network` NULL: on all. */
+static void tell(struct comparison *cmp, const struct vm *vm, const struct port_change *p,
+		 const char *network)
+{
+	if (!p->only_peer || strcmp(p->only_peer, vm->name) != 0)
+		comparison_add(
+		    cmp, (struct found_effect){.kind = p->kind,
+					       .vm = vm->name,
+					       .object = network,
+					       .detail = p->detail,
+					       .asked = p->sweeping ? UNASKED : ASKED_BY_ROW});
+}
+
+/* A change names its network unless all NICs have it. A new NIC had no ports. */
+static void compare_nics(struct firewall_look *look, const struct vm_change *vm)
+{
+	_cleanup_vm_nics_ struct vm_nics nics = trial_nics_of(look->cmp->question, vm->is);
+	const bool is_redefined = vm_definition(vm->was) != vm_definition(vm->is);
+	_cleanup_vm_nics_ struct vm_nics former =
+	    is_redefined ? trial_nics_of(look->cmp->question, vm->was) : (struct vm_nics){0};
+	_cleanup_free_ const struct port_changes **of = hv_xcalloc(nics.count + 1, sizeof(void *));
+
+	for (size_t i = 0; i < nics.count; i++) {
+		const struct vm_nic *was =
+		    is_redefined ? vm_nics_find(&former, nics.at[i].mac) : &nics.at[i];
+
+		of[i] = was ? changes_of_nic(look, vm, was->bridge, nics.at[i].bridge) : NULL;
+	}
+	for (size_t i = 0; i < nics.count; i++) {
+		const char *network = network_name(look->cmp->after, nics.at[i].bridge);
+
+		for (size_t k = 0; of[i] && k < of[i]->count; k++) {
+			bool everywhere = true;
+
+			for (size_t n = 0; n < nics.count; n++)
+				everywhere &= !of[n] || has_change(of[n], &of[i]->at[k]);
+			tell(look->cmp, vm->is, &of[i]->at[k],
+			     everywhere ? NULL
+			     : network	? network
+					: nics.at[i].bridge);
+		}
+	}
+}
+
+/* The project decides whether a VM lacks a group that it names. The caller frees. */
+static char *key_of(const struct vm *vm, const struct name_list *groups)
+{
+	_cleanup_free_ char *list = name_list_text(groups);
+
+	return hv_xasprintf("%s %s", list ? list : "", !vm ? "+" : vm->project ? vm->project : "");
 }
 
 static void compare_groups(struct firewall_look *look, const struct vm *was, const struct vm *is)
@@ -204,17 +230,21 @@ static void compare_groups(struct firewall_look *look, const struct vm *was, con
 	_cleanup_name_list_ struct name_list before =
 	    was ? firewall_groups_of(cmp->before, was) : (struct name_list){0};
 	_cleanup_name_list_ struct name_list after = firewall_groups_of(cmp->after, is);
-	const struct port_changes *changes;
+	_cleanup_free_ char *former = NULL, *present = NULL, *key = NULL;
+	const struct shared_changes *shared;
+	struct vm_change vm;
 
 	if (!before.count && !after.count)
 		return;
-	changes = changes_of(look, was, is, &before, &after);
-	for (const struct port_change *p = changes->at; p < changes->at + changes->count; p++)
-		comparison_add(
-		    cmp, (struct found_effect){.kind = p->kind,
-					       .vm = is->name,
-					       .detail = p->detail,
-					       .asked = p->sweeping ? UNASKED : ASKED_BY_ROW});
+	former = key_of(was, &before);
+	present = key_of(is, &after);
+	key = hv_xasprintf("%s>%s", former, present);
+	vm = (struct vm_change){was, is, before, after, key};
+	shared = changes_of_vm(look, &vm);
+	for (size_t i = 0; i < shared->changes.count; i++)
+		tell(cmp, is, &shared->changes.at[i], NULL);
+	if (shared->needs_nics)
+		compare_nics(look, &vm);
 	for (size_t i = 0; i < before.count; i++)
 		if (!name_list_has(&after, before.at[i]))
 			comparison_add(cmp, (struct found_effect){.kind = EFFECT_VM_LEAVES_GROUP,
@@ -232,7 +262,8 @@ static bool sets_guards(const struct trial *t, const struct vm *vm)
 
 		if (!subject || strcmp(subject, vm->name) != 0)
 			continue;
-		if (cmd->body_case == HV__COMMAND__BODY_VM_TASK && cmd->vm_task->nic_guard)
+		if (cmd->body_case == HV__COMMAND__BODY_VM_TASK &&
+		    (cmd->vm_task->nic_guard || cmd->vm_task->nic_wishes))
 			return true;
 		for (size_t k = 0;
 		     cmd->body_case == HV__COMMAND__BODY_VM_SET && k < cmd->vm_set->n_attributes;
@@ -285,13 +316,50 @@ static void compare_guards(struct comparison *cmp, const struct vm *was, const s
 		}
 }
 
+static struct nic_guard guard_in_force(const struct cluster *c, const struct vm_nics *nics,
+				       const struct vm *vm, const struct vm_nic *nic,
+				       uint32_t *ret_listed)
+{
+	_cleanup_vm_facts_ struct vm_facts facts;
+	_cleanup_nic_facts_ struct nic_facts n = {0};
+
+	vm_facts_read_with(c, nics, vm, &facts);
+	n = nic_facts_of(&facts, nic->mac, nic->bridge);
+	*ret_listed = n.listed->guards;
+	return (struct nic_guard){.guards = n.guards,
+				  .addresses.count = n.given.count + n.listed->addresses.count};
+}
+
+/* A NIC also loses guards by what it serves, and with its address from the subnet. */
+static void compare_placed_guards(struct comparison *cmp, const struct vm *was, const struct vm *is)
+{
+	_cleanup_vm_nics_ struct vm_nics nics = trial_nics_of(cmp->question, is);
+
+	for (const struct vm_nic *nic = nics.at; nic < nics.at + nics.count; nic++) {
+		uint32_t listed[2];
+		const struct nic_guard before =
+		    guard_in_force(cmp->before, &nics, was, nic, &listed[0]);
+		const struct nic_guard after =
+		    guard_in_force(cmp->after, &nics, is, nic, &listed[1]);
+
+		compare_nic(cmp, is, nic->mac, &before, &after, listed[0] & ~listed[1]);
+	}
+}
+
+static bool changes_entries(const struct firewall_look *look, const struct vm *was,
+			    const struct vm *is)
+{
+	if (!was->nic_addresses || !is->nic_addresses)
+		return was->nic_addresses || is->nic_addresses;
+	return look->peers.networks_change || strcmp(was->nic_addresses, is->nic_addresses) != 0;
+}
+
 void compare_firewall(struct comparison *cmp)
 {
 	struct firewall_look look = {.cmp = cmp};
 
 	set_init(&look.shared, shared_cmp);
-	EACH_KEPT_VM (cmp, was, is)
-		note_peer(&look, was, is);
+	peer_vms_begin(&look.peers, cmp);
 	for (size_t i = 0; i < cluster_vm_count(cmp->after); i++) {
 		const struct vm *is = cluster_vm_at(cmp->after, i);
 		const struct vm *was = cluster_vm(cmp->before, is->uuid);
@@ -301,6 +369,8 @@ void compare_firewall(struct comparison *cmp)
 		compare_groups(&look, was, is);
 		if (was)
 			compare_guards(cmp, was, is);
+		if (was && changes_entries(&look, was, is))
+			compare_placed_guards(cmp, was, is);
 	}
 	for (size_t i = 0; i < look.shared.count; i++) {
 		_cleanup_free_ struct shared_changes *shared = look.shared.items[i];
@@ -309,9 +379,5 @@ void compare_firewall(struct comparison *cmp)
 		free(shared->key);
 	}
 	set_done(&look.shared);
-	for (size_t i = 0; i < look.n_peers; i++) {
-		name_list_done(&look.peers[i].before.names);
-		name_list_done(&look.peers[i].after.names);
-		free(look.peers[i].key);
-	}
+	peer_vms_done(&look.peers);
 }

@@ -3,17 +3,44 @@
 
 #include <string.h>
 
+#define OVERLAP_RULES 5
+#define OVERLAPS_MAX 4000 /* about half a second */
+
 /* For one class of peers, in one direction. */
 struct difference {
 	struct traffic after, opens, closes;
 };
 
-static void find_difference(const struct traffic *before, struct difference *d)
+struct direction {
+	const struct vm_rules *before, *after;
+	bool outgoing;
+	struct difference of_all;
+	struct name_list seen;
+	bool has_block;	    /* some peers get less than opens for everybody */
+	bool has_exception; /* some peers keep what all others lose, or the reverse */
+	bool lets_any_through;
+	size_t overlaps; /* that have been looked at */
+};
+
+static void compare_for(const struct direction *way, const struct peers *before,
+			const struct peers *after, struct difference *ret)
 {
-	d->opens = d->after;
-	traffic_subtract(&d->opens, before);
-	d->closes = *before;
-	traffic_subtract(&d->closes, &d->after);
+	reach_of(way->before, way->outgoing, before, &ret->closes);
+	reach_of(way->after, way->outgoing, after, &ret->after);
+	ret->opens = ret->after;
+	traffic_subtract(&ret->opens, &ret->closes);
+	traffic_subtract(&ret->closes, &ret->after);
+}
+
+static void leave_out(struct difference *d, const struct difference *told)
+{
+	traffic_subtract(&d->opens, &told->opens);
+	traffic_subtract(&d->closes, &told->closes);
+}
+
+static bool is_none(const struct difference *d)
+{
+	return traffic_is_empty(&d->opens) && traffic_is_empty(&d->closes);
 }
 
 static void add(struct port_changes *changes, enum effect_kind kind, const struct traffic *t,
@@ -25,7 +52,7 @@ static void add(struct port_changes *changes, enum effect_kind kind, const struc
 		return;
 	changes->at = hv_xrealloc(changes->at, changes->count + 1, sizeof(*changes->at));
 	changes->at[changes->count++] = (struct port_change){
-	    kind, hv_xasprintf("%s %s %s", ports, outgoing ? "to" : "from", who), sweeping};
+	    kind, hv_xasprintf("%s %s %s", ports, outgoing ? "to" : "from", who), sweeping, NULL};
 }
 
 /* A wide opening is told with the ports that were open before, or it would read as if it spared them. */
@@ -46,29 +73,22 @@ static char *peers_of_rule(const struct vm_rule *r)
 	return r->rule.peer == PEER_ANY ? NULL : firewall_rule_addresses(&r->rule);
 }
 
-struct direction {
-	const struct vm_rules *before, *after;
-	bool outgoing;
-	struct difference of_all;
-	struct name_list seen;
-	bool has_exception; /* some peers keep what all others lose, or the reverse */
-	bool lets_any_through;
-};
+/* A project's own groups name "team/tag:app". */
+static const char *as_typed(const char *peer)
+{
+	return strchr(peer, '/') ? strchr(peer, '/') + 1 : peer;
+}
 
 /* Does a change for a network spare some of it for these addresses within? */
 static bool is_spared(const struct direction *way, const struct vm_rule *narrow,
 		      const struct difference *of_wide)
 {
 	const struct peers peers = {.network = &narrow->rule};
-	struct traffic before, opens = of_wide->opens, closes = of_wide->closes;
-	struct difference d;
+	struct difference d, rest = *of_wide;
 
-	reach_of(way->before, way->outgoing, &peers, &before);
-	reach_of(way->after, way->outgoing, &peers, &d.after);
-	find_difference(&before, &d);
-	traffic_subtract(&opens, &d.opens);
-	traffic_subtract(&closes, &d.closes);
-	return !traffic_is_empty(&opens) || !traffic_is_empty(&closes);
+	compare_for(way, &peers, &peers, &d);
+	leave_out(&rest, &d);
+	return !is_none(&rest);
 }
 
 /* "10.0.0.0/8 but 10.0.5.7". What changes for the latter has a line of its own. The caller frees. */
@@ -95,6 +115,15 @@ static char *without_spared(const struct direction *way, const struct vm_rule *w
 	return list ? hv_xasprintf("%s but %s", name, list) : hv_xstrdup(name);
 }
 
+static void note_reach(struct direction *way, const struct traffic *after)
+{
+	struct traffic excepted = *after;
+
+	traffic_subtract(&excepted, &way->of_all.after);
+	way->lets_any_through |= !traffic_is_empty(after);
+	way->has_exception |= !traffic_is_empty(&excepted);
+}
+
 /* Only the changes that everybody does not get as well. */
 static void compare_named(struct direction *way, const struct vm_rule *r,
 			  struct port_changes *changes)
@@ -102,74 +131,223 @@ static void compare_named(struct direction *way, const struct vm_rule *r,
 	_cleanup_free_ char *name = peers_of_rule(r), *who = NULL;
 	const struct peers peers = {.network = r->peer ? NULL : &r->rule,
 				    .names = {r->peer ? &name : NULL, r->peer != NULL}};
-	struct traffic before, excepted;
+	struct traffic excepted;
 	struct difference d;
 
 	if (!name || !vm_rule_concerns(r, way->outgoing) || name_list_has(&way->seen, name))
 		return;
 	name_list_add(&way->seen, name);
-	reach_of(way->before, way->outgoing, &peers, &before);
-	reach_of(way->after, way->outgoing, &peers, &d.after);
-	find_difference(&before, &d);
-	way->lets_any_through |= !traffic_is_empty(&d.after);
-	excepted = d.after;
-	traffic_subtract(&excepted, &way->of_all.after);
-	way->has_exception |= !traffic_is_empty(&excepted);
-	traffic_subtract(&d.opens, &way->of_all.opens);
-	traffic_subtract(&d.closes, &way->of_all.closes);
-	/* A project's own groups name "team/tag:app". */
-	if (r->peer)
-		who = hv_xstrdup(strchr(name, '/') ? strchr(name, '/') + 1 : name);
-	else if (!traffic_is_empty(&d.opens) || !traffic_is_empty(&d.closes))
-		who = without_spared(way, r, name, &d);
-	if (who)
-		add_both(changes, &d, way->outgoing, who);
+	compare_for(way, &peers, &peers, &d);
+	note_reach(way, &d.after);
+	excepted = way->of_all.opens;
+	traffic_subtract(&excepted, &d.after);
+	way->has_block |= r->action == RULE_BLOCK && !traffic_is_empty(&excepted);
+	leave_out(&d, &way->of_all);
+	if (is_none(&d) || r->rule.peer == PEER_VM) /* peer_vms.c knows more of that one */
+		return;
+	who = r->peer ? hv_xstrdup(as_typed(name)) : without_spared(way, r, name, &d);
+	add_both(changes, &d, way->outgoing, who);
 }
+
+/* ---- peers whom several rules name. A rule for one class may matter only where one for another class meets it. */
+
+struct overlap {
+	const struct vm_rule *at[OVERLAP_RULES];
+	size_t count;
+};
+
+struct members {
+	struct peers peers;
+	struct firewall_rule addresses;
+};
+
+/* Of the rules whose bits are set. False: their addresses exclude each other. */
+static bool members_of(const struct overlap *o, unsigned bits, struct members *ret)
+{
+	struct firewall_rule *common = &ret->addresses;
+
+	for (size_t i = 0; i < o->count; i++) {
+		const struct firewall_rule *r = &o->at[i]->rule;
+
+		if (!(bits >> i & 1))
+			continue;
+		if (o->at[i]->peer) {
+			name_list_add(&ret->peers.names, o->at[i]->peer);
+			continue;
+		}
+		if (!ret->peers.network)
+			*common = *r;
+		ret->peers.network = common;
+		if (ip_compare(&r->first, &common->first) > 0)
+			common->first = r->first;
+		if (ip_compare(&r->last, &common->last) < 0)
+			common->last = r->last;
+	}
+	return !ret->peers.network || ip_compare(&common->first, &common->last) <= 0;
+}
+
+/* "tag:app that is also tag:db within 10.0.0.0/8". The caller frees. */
+static char *text_of_members(const struct members *m)
+{
+	_cleanup_free_ char *addresses =
+	    m->peers.network ? firewall_rule_addresses(m->peers.network) : NULL;
+	_cleanup_name_list_ struct name_list typed = {0};
+	struct buffer text = {0};
+
+	for (size_t i = 0; i < m->peers.names.count; i++)
+		name_list_add(&typed, as_typed(m->peers.names.at[i]));
+	for (size_t i = 0; i < typed.count; i++)
+		buffer_join(&text, " that is also ", "%s", typed.at[i]);
+	if (addresses)
+		buffer_join(&text, " within ", "%s", addresses);
+	return text.data;
+}
+
+/* False: nobody is in all of them. */
+static bool compare_overlap(struct direction *way, const struct overlap *o,
+			    struct port_changes *changes)
+{
+	const unsigned all = (1U << o->count) - 1;
+	struct members m = {0};
+	const bool exists = members_of(o, all, &m);
+	_cleanup_name_list_ struct name_list names _unused_ = m.peers.names;
+	_cleanup_free_ char *who = exists ? text_of_members(&m) : NULL;
+	struct difference d, told;
+
+	if (!exists || o->count < 2)
+		return exists;
+	way->overlaps++;
+	compare_for(way, &m.peers, &m.peers, &d);
+	note_reach(way, &d.after);
+	for (unsigned bits = 0; bits < all && !is_none(&d); bits++) {
+		struct members fewer = {0};
+
+		members_of(o, bits, &fewer);
+		compare_for(way, &fewer.peers, &fewer.peers, &told);
+		leave_out(&d, &told);
+		name_list_done(&fewer.peers.names);
+	}
+	add_both(changes, &d, way->outgoing, who);
+	return true;
+}
+
+/* In an overlap come one ban, the exceptions of two groups, an allow of the administrators, and one of the project. */
+static bool is_in_turn(const struct overlap *o, const struct vm_rule *r)
+{
+	const struct vm_rule *last = o->count ? o->at[o->count - 1] : NULL;
+
+	if (!last)
+		return true;
+	if (last->action == RULE_ALLOW)
+		return r->action == RULE_ALLOW && r->of_project && !last->of_project;
+	if (r->action == RULE_EXCEPT && last->action == RULE_EXCEPT)
+		return o->count < OVERLAP_RULES - 2 &&
+		       strcmp(r->group->name, last->group->name) > 0;
+	return r->action == RULE_ALLOW || r->action == RULE_EXCEPT;
+}
+
+static bool may_follow(const struct overlap *o, const struct vm_rule *r, bool outgoing)
+{
+	if (r->rule.peer == PEER_ANY || r->rule.peer == PEER_VM || !vm_rule_concerns(r, outgoing) ||
+	    !is_in_turn(o, r))
+		return false;
+	for (size_t i = 0; i < o->count; i++)
+		if (!vm_rules_meet(o->at[i], r, outgoing))
+			return false;
+	return true;
+}
+
+static bool is_among(const struct vm_rules *rules, const struct vm_rule *r)
+{
+	for (const struct vm_rule *own = rules->at; own < rules->at + rules->count; own++)
+		if (own->action == r->action && strcmp(own->text, r->text) == 0 &&
+		    strcmp(own->group->name, r->group->name) == 0)
+			return true;
+	return false;
+}
+
+/* Walks through all overlaps, depth first. */
+static void compare_overlaps(struct direction *way, struct port_changes *changes)
+{
+	_cleanup_free_ const struct vm_rule **rules =
+	    hv_xcalloc(way->before->count + way->after->count + 1, sizeof(void *));
+	size_t next[OVERLAP_RULES + 1] = {0}, count = 0;
+	struct overlap o = {0};
+
+	for (size_t i = 0; i < way->after->count; i++)
+		rules[count++] = &way->after->at[i];
+	for (size_t i = 0; i < way->before->count; i++)
+		if (!is_among(way->after, &way->before->at[i]))
+			rules[count++] = &way->before->at[i];
+	while ((o.count || next[0] < count) && way->overlaps <= OVERLAPS_MAX) {
+		const struct vm_rule *r = rules[next[o.count]++];
+
+		if (!r) {
+			o.count--;
+		} else if (may_follow(&o, r, way->outgoing)) {
+			o.at[o.count++] = r;
+			next[o.count] = 0;
+			o.count -= !compare_overlap(way, &o, changes);
+		}
+	}
+}
+
+/* ---- all peers */
 
 static void compare_direction(struct direction *way, struct port_changes *changes)
 {
 	const struct vm_rules *both[] = {way->before, way->after};
 	const struct difference *d = &way->of_all;
-	struct traffic before;
 	bool wide;
 
-	reach_of(way->before, way->outgoing, &(struct peers){0}, &before);
-	reach_of(way->after, way->outgoing, &(struct peers){0}, &way->of_all.after);
-	find_difference(&before, &way->of_all);
+	compare_for(way, &(struct peers){0}, &(struct peers){0}, &way->of_all);
 	way->lets_any_through = !traffic_is_empty(&d->after);
 	for (size_t k = 0; k < ARRAY_SIZE(both); k++)
 		for (size_t i = 0; i < both[k]->count; i++)
 			compare_named(way, &both[k]->at[i], changes);
+	compare_overlaps(way, changes);
 	wide = traffic_is_wide(&d->opens);
-	add(changes, EFFECT_PORT_OPENS, wide ? &d->after : &d->opens, way->outgoing, "everybody",
-	    wide);
+	add(changes, EFFECT_PORT_OPENS, wide ? &d->after : &d->opens, way->outgoing,
+	    way->has_block ? "everybody who is not blocked" : "everybody", wide);
 	add(changes, EFFECT_PORT_CLOSES, &d->closes, way->outgoing,
 	    way->has_exception ? "all whom no rule names" : "everybody",
 	    way->outgoing ? traffic_is_wide(&d->closes) : !way->lets_any_through);
 	name_list_done(&way->seen);
 }
 
-void ports_compare(const struct vm_rules *before, const struct vm_rules *after,
+bool ports_compare(const struct vm_rules *before, const struct vm_rules *after,
 		   struct port_changes *ret)
 {
-	for (int outgoing = 0; outgoing < 2; outgoing++) {
+	bool whole = true;
+
+	for (int outgoing = 0; outgoing < 2 && !vm_rules_equal(before, after); outgoing++) {
 		struct direction way = {.before = before, .after = after, .outgoing = outgoing};
 
 		compare_direction(&way, ret);
+		whole &= way.overlaps <= OVERLAPS_MAX;
 	}
+	return whole;
 }
 
-void ports_compare_peers(const struct vm_rules *rules, const struct peers *before,
-			 const struct peers *after, const char *who, struct port_changes *ret)
+void ports_compare_peer(const struct vm_rules *const rules[2], const struct peer_change *faces,
+			size_t count, struct port_changes *ret)
 {
 	for (int outgoing = 0; outgoing < 2; outgoing++) {
-		struct traffic was;
-		struct difference d;
+		const struct direction way = {
+		    .before = rules[0], .after = rules[1], .outgoing = outgoing};
+		struct difference all = {0}, real, told;
 
-		reach_of(rules, outgoing, before, &was);
-		reach_of(rules, outgoing, after, &d.after);
-		find_difference(&was, &d);
-		add_both(ret, &d, outgoing, who);
+		for (const struct peer_change *f = faces; f < faces + count; f++) {
+			compare_for(&way, &(struct peers){.matches = f->real[0]},
+				    &(struct peers){.matches = f->real[1]}, &real);
+			compare_for(&way, &(struct peers){.matches = f->told[0]},
+				    &(struct peers){.matches = f->told[1]}, &told);
+			leave_out(&real, &told);
+			traffic_add(&all.after, &real.after);
+			traffic_add(&all.opens, &real.opens);
+			traffic_add(&all.closes, &real.closes);
+		}
+		add_both(ret, &all, outgoing, "VM");
 	}
 }
 

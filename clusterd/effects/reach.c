@@ -91,6 +91,12 @@ void traffic_subtract(struct traffic *t, const struct traffic *other)
 		t->bits[i] &= ~other->bits[i];
 }
 
+void traffic_add(struct traffic *t, const struct traffic *other)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(t->bits); i++)
+		t->bits[i] |= other->bits[i];
+}
+
 void traffic_invert(struct traffic *t)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(t->bits); i++)
@@ -169,6 +175,7 @@ static void add_rules(struct vm_rules *rules, const struct firewall_group *g)
 
 			if (fault)
 				continue;
+			r.text = RULES_OF(g, k).at[i];
 			r.peer = firewall_peer_name(g->name, &r.rule);
 			allows_outgoing |= k == RULE_ALLOW && r.rule.outgoing;
 			rules->at[rules->count++] = r;
@@ -195,6 +202,40 @@ struct vm_rules vm_rules_of(const struct cluster *c, const struct vm *vm, const 
 	return rules;
 }
 
+bool vm_rules_equal(const struct vm_rules *a, const struct vm_rules *b)
+{
+	if (a->count != b->count || a->closed != b->closed ||
+	    memcmp(a->closes, b->closes, sizeof(a->closes)) != 0)
+		return false;
+	for (size_t i = 0; i < a->count; i++)
+		if (a->at[i].action != b->at[i].action ||
+		    strcmp(a->at[i].text, b->at[i].text) != 0 ||
+		    strcmp(a->at[i].group->name, b->at[i].group->name) != 0)
+			return false;
+	return true;
+}
+
+static void add_connections(struct traffic *t, const struct vm_rule *r, bool outgoing)
+{
+	struct firewall_rule whole = r->rule;
+
+	if (r->rule.outgoing != outgoing) /* no answer to any port arrives */
+		whole.n_ports = 0;
+	add_rule(t, &whole);
+}
+
+bool vm_rules_meet(const struct vm_rule *a, const struct vm_rule *b, bool outgoing)
+{
+	struct traffic one = {0}, other = {0};
+
+	add_connections(&one, a, outgoing);
+	add_connections(&other, b, outgoing);
+	for (size_t i = 0; i < ARRAY_SIZE(one.bits); i++)
+		if (one.bits[i] & other.bits[i])
+			return true;
+	return false;
+}
+
 bool vm_rule_concerns(const struct vm_rule *r, bool outgoing)
 {
 	return r->rule.outgoing == outgoing ||
@@ -215,85 +256,59 @@ bool rule_has_addresses_of(const struct firewall_rule *wide, const struct firewa
 	       ip_is_within(&narrow->last, &wide->first, &wide->last);
 }
 
-enum match { FOR_NONE, FOR_SOME, FOR_THESE, FOR_ALL };
-
-/* FOR_SOME: a peer may be in the rule's class and in this one, such as a tagged VM in a network. */
-static enum match match_of(const struct vm_rule *r, const struct peers *peers)
+static bool matches(const struct vm_rules *rules, const struct vm_rule *r,
+		    const struct peers *peers)
 {
-	if (r->rule.peer == PEER_ANY)
-		return FOR_ALL;
-	if (r->peer ? name_list_has(&peers->names, r->peer)
-		    : peers->network && rule_has_addresses_of(&r->rule, peers->network))
-		return FOR_THESE;
-	return !r->peer && peers->network ? FOR_NONE : FOR_SOME;
+	if (peers->matches)
+		return peers->matches[r - rules->at] == 'y';
+	if (r->peer)
+		return name_list_has(&peers->names, r->peer);
+	return r->rule.peer == PEER_ANY ||
+	       (peers->network && rule_has_addresses_of(&r->rule, peers->network));
 }
 
-/* The allowing rules of the administrators, or of the project. */
-struct side {
-	struct traffic sure, named, possible;
-};
-
-static void read_side(const struct vm_rules *rules, bool outgoing, const struct peers *peers,
-		      bool of_project, struct side *ret)
+/* Adds what the administrators' groups, or the project's, close and do not allow. */
+static void add_unallowed(const struct vm_rules *rules, bool outgoing, const struct peers *peers,
+			  bool of_project, struct traffic *denied)
 {
-	memset(ret, 0, sizeof(*ret));
-	for (const struct vm_rule *r = rules->at; r < rules->at + rules->count; r++) {
-		const enum match match = match_of(r, peers);
+	struct traffic allowed = {0};
 
-		if (r->action != RULE_ALLOW || r->of_project != of_project ||
-		    r->rule.outgoing != outgoing)
-			continue;
-		if (match >= FOR_SOME)
-			add_rule(&ret->possible, &r->rule);
-		if (match >= FOR_THESE)
-			add_rule(&ret->sure, &r->rule);
-		if (match == FOR_THESE)
-			add_rule(&ret->named, &r->rule);
-	}
-	if (rules->closes[of_project][outgoing])
+	if (!rules->closes[of_project][outgoing])
 		return;
-	memset(ret, 0, sizeof(*ret));
-	traffic_invert(&ret->sure);
-	traffic_invert(&ret->possible);
+	for (const struct vm_rule *r = rules->at; r < rules->at + rules->count; r++)
+		if (r->action == RULE_ALLOW && r->of_project == of_project &&
+		    r->rule.outgoing == outgoing && matches(rules, r, peers))
+			add_rule(&allowed, &r->rule);
+	traffic_invert(&allowed);
+	traffic_add(denied, &allowed);
 }
 
 static void add_ban(const struct vm_rules *rules, const struct vm_rule *ban, bool outgoing,
 		    const struct peers *peers, struct traffic *denied)
 {
-	struct firewall_rule whole = ban->rule;
 	struct traffic banned = {0}, excepted = {0};
 
-	if (ban->rule.outgoing != outgoing) /* no answer to any port arrives */
-		whole.n_ports = 0;
-	add_rule(&banned, &whole);
+	add_connections(&banned, ban, outgoing);
 	for (const struct vm_rule *r = rules->at; r < rules->at + rules->count; r++)
 		if (ban->action == RULE_BLOCK && r->action == RULE_EXCEPT &&
 		    r->group == ban->group && r->rule.outgoing == outgoing &&
-		    match_of(r, peers) >= FOR_THESE)
+		    matches(rules, r, peers))
 			add_rule(&excepted, &r->rule);
 	for (size_t i = 0; i < ARRAY_SIZE(denied->bits); i++)
 		denied->bits[i] |= banned.bits[i] & ~excepted.bits[i];
 }
 
-/* A connection must pass both sides. Where they name different peers, some peer may be both. */
 void reach_of(const struct vm_rules *rules, bool outgoing, const struct peers *peers,
 	      struct traffic *ret)
 {
-	_cleanup_free_ struct side *sides = hv_xcalloc(2, sizeof(*sides));
-	const struct side *a = &sides[0], *b = &sides[1];
-	struct traffic denied = {0};
-
-	read_side(rules, outgoing, peers, false, &sides[0]);
-	read_side(rules, outgoing, peers, true, &sides[1]);
-	for (size_t i = 0; i < ARRAY_SIZE(ret->bits); i++)
-		ret->bits[i] = (a->sure.bits[i] & b->sure.bits[i]) |
-			       (a->named.bits[i] & b->possible.bits[i]) |
-			       (a->possible.bits[i] & b->named.bits[i]);
+	memset(ret, 0, sizeof(*ret));
+	if (rules->closed)
+		return;
+	add_unallowed(rules, outgoing, peers, false, ret);
+	add_unallowed(rules, outgoing, peers, true, ret);
 	for (const struct vm_rule *r = rules->at; r < rules->at + rules->count; r++)
 		if ((r->action == RULE_DENY || r->action == RULE_BLOCK) &&
-		    vm_rule_concerns(r, outgoing) && match_of(r, peers) >= FOR_THESE)
-			add_ban(rules, r, outgoing, peers, &denied);
-	if (rules->closed)
-		add_range(&denied, 0, TRAFFIC_BITS - 1);
-	traffic_subtract(ret, &denied);
+		    vm_rule_concerns(r, outgoing) && matches(rules, r, peers))
+			add_ban(rules, r, outgoing, peers, ret);
+	traffic_invert(ret);
 }

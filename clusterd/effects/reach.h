@@ -20,6 +20,7 @@ bool traffic_is_empty(const struct traffic *t);
 /* Has it all or nearly all ports of TCP or of UDP? */
 bool traffic_is_wide(const struct traffic *t);
 void traffic_subtract(struct traffic *t, const struct traffic *other);
+void traffic_add(struct traffic *t, const struct traffic *other);
 void traffic_invert(struct traffic *t);
 /* "tcp/22,80, ping", or "all traffic but udp/53". The caller frees. */
 char *traffic_text(const struct traffic *t);
@@ -28,6 +29,7 @@ char *traffic_text(const struct traffic *t);
 struct vm_rules {
 	struct vm_rule {
 		struct firewall_rule rule;
+		const char *text;
 		char *peer; /* as firewall_peer_name() makes it; NULL: none */
 		enum firewall_action action;
 		const struct firewall_group *group;
@@ -39,6 +41,9 @@ struct vm_rules {
 };
 /* For its NICs on this network; NULL: on one that no group names. */
 struct vm_rules vm_rules_of(const struct cluster *c, const struct vm *vm, const char *network);
+bool vm_rules_equal(const struct vm_rules *a, const struct vm_rules *b);
+/* May both have a connection of this direction, whoever its peer is? */
+bool vm_rules_meet(const struct vm_rule *a, const struct vm_rule *b, bool outgoing);
 /* Does it concern the connections of this direction? */
 bool vm_rule_concerns(const struct vm_rule *r, bool outgoing);
 /* Both rules name addresses. */
@@ -50,6 +55,7 @@ void vm_rules_done(struct vm_rules *rules);
 struct peers {
 	const struct firewall_rule *network; /* they are in this rule's network; may be NULL */
 	struct name_list names;		     /* they are members of these */
+	const char *matches; /* of one known peer, in place of those: 'y' or 'n' for each rule */
 };
 
 void reach_of(const struct vm_rules *rules, bool outgoing, const struct peers *peers,

@@ -88,17 +88,18 @@ static void try_one(struct trial *t, const Hv__ForecastTrial *q, const Hv__Trial
 	image_unref(judged);
 }
 
-static Hv__Effects *effects_of(struct trial *t, uint32_t wanted)
+static Hv__Effects *effects_of(struct trial *t, const Hv__ForecastTrial *q)
 {
 	struct comparison cmp;
 	uint32_t topics = 0;
 
 	for (size_t i = 0; i < t->n_accepted; i++)
-		topics |= effect_row_of(t->accepted[i]->body_case).topics & wanted;
+		topics |= effect_row_of(t->accepted[i]->body_case).topics & q->topics;
 	if (!topics)
 		return MESSAGE_NEW(effects);
 	trial_settle(t);
 	comparison_begin(&cmp, t);
+	cmp.question = q;
 	for (size_t i = 0; i < N_TOPICS; i++)
 		if (topics >> i & 1)
 			comparers[i](&cmp);
@@ -117,7 +118,7 @@ Hv__TryResponse *trial_answer(Hv__ForecastTrial *q, const struct image *state)
 		try_one(&t, q, q->commands[i], answer);
 	}
 	answer->changed = t.changed;
-	answer->effects = effects_of(&t, q->topics);
+	answer->effects = effects_of(&t, q);
 	trial_done(&t);
 	return answer;
 }

@@ -53,3 +53,15 @@ void firewall_mirror_send(struct firewall_mirror *m, const struct cluster *c,
 	req.firewall = message;
 	request(user, &req);
 }
+
+void firewall_mirror_confirm(struct firewall_mirror *m, const struct cluster *c,
+			     void (*request)(void *user, const Hv__HvRequest *req), void *user)
+{
+	Hv__HvRequest req = HV__HV_REQUEST__INIT;
+
+	if (!cluster_firewall(c)->n_groups || m->index == cluster_index(c))
+		return;
+	req.body_case = HV__HV_REQUEST__BODY_FIREWALL_INDEX;
+	req.firewall_index = m->index = cluster_index(c);
+	request(user, &req);
+}

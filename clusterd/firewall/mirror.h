@@ -13,12 +13,17 @@ struct firewall_mirror {
 	bool sent, needs_nics, pending;
 	uint64_t stamp, nics_stamp; /* from which the message was made */
 	uint64_t hash;		    /* of the message */
+	uint64_t index;		    /* that hypervisord was told last */
 };
 
 /* Call before jobs and permits are sent. It does nothing unless groups, guards, tags, projects or NICs have changed. */
 void firewall_mirror_send(struct firewall_mirror *m, const struct cluster *c,
 			  struct kept_cache *kept,
 			  void (*request)(void *user, const Hv__HvRequest *req), void *user);
+
+/* Call after that. `firewall set --wait` asks the hosts for its entry of the log. */
+void firewall_mirror_confirm(struct firewall_mirror *m, const struct cluster *c,
+			     void (*request)(void *user, const Hv__HvRequest *req), void *user);
 
 /* Has the cache read NICs that hypervisord has not been told? */
 bool firewall_mirror_lags(const struct firewall_mirror *m, const struct kept_cache *kept);

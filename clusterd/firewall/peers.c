@@ -94,6 +94,20 @@ static void add_to_keys(struct set *peers, const struct cluster *c, const struct
 			    firewall_user_of(c, keys->at[i], FIREWALL_DENIES));
 }
 
+/*
+ * Such a NIC passes for no VM of another network, whatever address it sends from. Nothing leads off a private network
+ * but a VM with a second one, and an owner's VM routes only where its guard is lifted.
+ */
+static bool carries_only_its_own(const struct vm *vm, const struct vm_facts *facts,
+				 const struct nic_facts *n)
+{
+	const bool is_guarded = n->guards & GUARD_ROUTER;
+
+	if (facts->has_several_networks)
+		return is_guarded && vm->project;
+	return !n->may_route && (is_guarded || (n->net && n->net->vni));
+}
+
 void peers_add_vm(struct set *peers, const struct vm *vm, const struct vm_facts *facts,
 		  const struct name_list *groups)
 {
@@ -107,9 +121,7 @@ void peers_add_vm(struct set *peers, const struct vm *vm, const struct vm_facts 
 		_cleanup_name_list_ struct name_list own =
 		    has_rules && n.net ? firewall_keys_of_nic(vm, n.net->name)
 				       : (struct name_list){0};
-		/* Nothing leads off a private network but a VM. */
-		const bool is_plain = n.net && n.net->vni && *nic->mac && has_rules &&
-				      !facts->has_several_networks && !n.may_route;
+		const bool is_plain = *nic->mac && has_rules && carries_only_its_own(vm, facts, &n);
 		Hv__FilterPeer *bridge =
 		    n.addresses.count || is_plain ? peer_of_bridge(peers, nic->bridge) : NULL;
 

@@ -50,12 +50,25 @@ struct peer_look {
 	size_t told;
 };
 
+static bool is_on(const struct cluster *c, const struct vm *vm, const char *network)
+{
+	const struct network *net = cluster_network(c, network);
+	const struct vm_nics *nics = firewall_nics_of(c, vm);
+
+	for (size_t i = 0; net && i < nics->count; i++)
+		if (strcmp(nics->at[i].bridge, net->bridge) == 0)
+			return true;
+	return false;
+}
+
 static bool is_peer(const struct peer_look *l, const struct firewall_rule *r, const struct vm *vm)
 {
 	if (!firewall_belongs_to(l->g->name, NULL) && !firewall_belongs_to(l->g->name, vm->project))
 		return false;
 	if (r->peer == PEER_VM)
-		return strlen(vm->name) == strcspn(r->name, "@") && text_starts(r->name, vm->name);
+		return strlen(vm->name) == strcspn(r->name, "@") &&
+		       text_starts(r->name, vm->name) &&
+		       (!strchr(r->name, '@') || is_on(l->c, vm, strchr(r->name, '@') + 1));
 	if (r->peer == PEER_TAG)
 		return tags_have(vm->tags, r->name);
 	if (r->peer == PEER_PROJECT)
@@ -122,8 +135,7 @@ static void warn_of_peer(struct peer_look *l, const char *text, bool allows,
 {
 	static const char *const lacks[] = {[PEER_TAG] = "has the tag",
 					    [PEER_PROJECT] = "is in project",
-					    [PEER_GROUP] = "is in group",
-					    [PEER_VM] = "is called"};
+					    [PEER_GROUP] = "is in group"};
 	static const char *const effects[DOUBTS] = {
 	    [BEHIND_ROUTER] = "does not match VMs behind a router",
 	    [IS_ROUTER] = "does not match VMs that may be routers",
@@ -146,7 +158,9 @@ static void warn_of_peer(struct peer_look *l, const char *text, bool allows,
 			buffer_join(&names[doubt], ", ", "%s", vm->name);
 	}
 	l->told += !all || counts[NO_DOUBT] < all;
-	if (!all)
+	if (!all && r.peer == PEER_VM)
+		command_plan_warn(plan, hv_xasprintf("%s matches no NIC yet", name));
+	else if (!all)
 		command_plan_warn(
 		    plan,
 		    hv_xasprintf("no VM%s %s %s yet",

@@ -145,8 +145,9 @@ static struct answer check_body(const struct view *v, const Hv__QueryRequest *re
 		return answer_ok(0);
 	case HV_QUERY_IMAGE_LIST:
 		return check_images(v, body);
-	case HV_QUERY_NETWORKS:
 	case HV_QUERY_FIREWALL:
+		return granted_fields(body, "index");
+	case HV_QUERY_NETWORKS:
 	case HV_QUERY_ADDRESSES:
 	case HV_QUERY_STORAGE_SPACE:
 		return granted_fields(body, "");

@@ -145,7 +145,7 @@ static bool of_project(const void *user, void *item)
 
 static void hide_vm(const struct view *v, char **text)
 {
-	const char *at = strstr(*text, "=vm:") ? strstr(*text, "=vm:") : strstr(*text, " vm:");
+	const char *at = strstr(*text, "=vm:");
 	const char *name = at ? at + strlen("=vm:") : "";
 	_cleanup_free_ char *vm = hv_xstrndup(name, strcspn(name, ", @")), *shown = NULL;
 	const char *comment = strstr(*text, "comment="), *rest = name + strlen(vm);
@@ -178,18 +178,6 @@ static void hide_peer(const struct view *v, char **text)
 {
 	hide_project(v, text);
 	hide_vm(v, text);
-}
-
-/* The effects of a group that is only for some networks end with ", on NETWORK". */
-static void hide_place(const struct view *v, char **text)
-{
-	const char *at = strstr(*text, ", on "), *name = at ? at + strlen(", on ") : "";
-	_cleanup_free_ char *network = hv_xstrndup(name, strcspn(name, ",; ")), *shown = NULL;
-
-	if (!cluster_network(v->c, network) || sight_has_network(v, network))
-		return;
-	shown = hv_xasprintf("%.*s...", (int)(name - *text), *text);
-	message_set(text, shown);
 }
 
 static bool of_firewall_group(const void *user, void *item)
@@ -229,10 +217,8 @@ static bool of_effect(const void *v, void *item)
 {
 	Hv__Effect *effect = item;
 
-	hide_peer(v, &effect->detail);
-	hide_peer(v, &effect->text);
-	hide_place(v, &effect->detail);
-	hide_place(v, &effect->text);
+	hide_project(v, &effect->detail);
+	hide_project(v, &effect->text);
 	return true;
 }
 

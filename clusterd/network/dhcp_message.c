@@ -29,6 +29,22 @@ static int by_text(const void *a, const void *b)
 	return strcmp(a, b);
 }
 
+/* An owner takes no name from the administrators' VMs. */
+static struct name_list labels_of_administrators(const struct cluster *c, const struct network *net)
+{
+	struct name_list labels = {0};
+	const struct given_address *given;
+
+	for (size_t i = 0; (given = given_address_at(c, net->name, i)); i++) {
+		_cleanup_free_ char *label =
+		    given->vm->project ? NULL : host_label_of(given->vm->name);
+
+		if (label && strcmp(label, given->vm->name) != 0)
+			name_list_add(&labels, label);
+	}
+	return labels;
+}
+
 /* "Web_1" and "web-1" have the same label. It goes to the VM of just that name, or else to the first. */
 static char *label_of(const struct cluster *c, const struct kept_cache *kept,
 		      const struct network *net, const struct vm *vm, const struct set *taken)
@@ -36,7 +52,9 @@ static char *label_of(const struct cluster *c, const struct kept_cache *kept,
 	_cleanup_free_ char *label = host_label_of(vm->name);
 	const struct vm *namesake = label ? cluster_vm_by_name(c, label) : NULL;
 	const struct xpath_values *bridges =
-	    namesake && namesake != vm ? kept_cache_bridges(kept, namesake) : NULL;
+	    namesake && namesake != vm && (vm->project || !namesake->project)
+		? kept_cache_bridges(kept, namesake)
+		: NULL;
 
 	return !label || set_find(taken, label) ||
 		       (bridges && texts_have(bridges->at, bridges->count, net->bridge))
@@ -59,6 +77,7 @@ static void add_leases(const struct cluster *c, const struct kept_cache *kept,
 		       const struct network *net, Hv__DhcpNetwork *to)
 {
 	const bool is_shared = is_shared_by_projects(c, kept, net);
+	_cleanup_name_list_ struct name_list reserved = labels_of_administrators(c, net);
 	struct nic_addresses all;
 	struct set labels;
 
@@ -84,7 +103,9 @@ static void add_leases(const struct cluster *c, const struct kept_cache *kept,
 			label = !is_there || (is_shared && vm->project)
 				    ? NULL
 				    : label_of(c, kept, net, vm, &labels);
-			if (label)
+			if (label && vm->project && name_list_has(&reserved, label))
+				free(label);
+			else if (label)
 				set_add(&labels, lease->host_name = label);
 		}
 	}

@@ -6,8 +6,14 @@ bool vm_facts_read(const struct cluster *c, const struct kept_cache *kept, const
 {
 	static const struct vm_nics none;
 
+	return vm_facts_read_with(c, kept ? kept_cache_nics(kept, vm) : &none, vm, ret);
+}
+
+bool vm_facts_read_with(const struct cluster *c, const struct vm_nics *nics, const struct vm *vm,
+			struct vm_facts *ret)
+{
 	ret->c = c;
-	ret->nics = kept ? kept_cache_nics(kept, vm) : &none;
+	ret->nics = nics;
 	ret->has_several_networks = false;
 	for (size_t i = 1; i < ret->nics->count; i++)
 		ret->has_several_networks |=

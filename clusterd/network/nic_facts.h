@@ -16,6 +16,8 @@ struct vm_facts {
 /* `kept` may be NULL. False: the guards are unreadable. */
 bool vm_facts_read(const struct cluster *c, const struct kept_cache *kept, const struct vm *vm,
 		   struct vm_facts *ret);
+bool vm_facts_read_with(const struct cluster *c, const struct vm_nics *nics, const struct vm *vm,
+			struct vm_facts *ret);
 void vm_facts_done(struct vm_facts *facts);
 #define _cleanup_vm_facts_ _cleanup_(vm_facts_done)
 

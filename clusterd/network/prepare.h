@@ -20,8 +20,7 @@ struct nic_settings nic_settings_take(Hv__VmChange *change);
 void nic_settings_done(struct nic_settings *s);
 /* Both write the command's NicWishes. This one is for a planned change. */
 enum hv_rc prepare_addresses_of_change(const struct cluster *c, Hv__VmTask *task,
-				       const Hv__VmChange *change,
-				       const struct nic_settings *settings,
+				       Hv__VmChange *change, const struct nic_settings *settings,
 				       struct command_plan *plan);
 /* For any prepared command, if it adds a VM or restores one in place. */
 enum hv_rc prepare_addresses_of_vm(const struct cluster *c, Hv__Command *cmd,

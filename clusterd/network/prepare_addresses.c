@@ -3,6 +3,8 @@
 #include "clusterd/firewall/prepare.h"
 #include "clusterd/network/prepare.h"
 #include "clusterd/network/wishes.h"
+#include "hypervisor/definition/given_addresses.h"
+#include "proto/granted.h"
 #include "proto/message.h"
 #include "resource/controller/task/trash.h"
 
@@ -89,24 +91,85 @@ static bool gives_address(const Hv__NicWish *wish)
 }
 
 /* For the latest wish. */
-static void warn_of_untold_guest(struct wishing *w, bool changes_address)
+static void warn_of_untold_guest(struct wishing *w)
 {
 	const Hv__NicWish *wish = w->wishes->nics[w->wishes->n_nics - 1];
 
-	if (!gives_address(wish) || w->returns)
-		return;
-	if (!cluster_network(w->c, wish->network)->subnets.dhcp)
+	if (gives_address(wish) && !w->returns &&
+	    !cluster_network(w->c, wish->network)->subnets.dhcp)
 		command_plan_warn(w->plan,
 				  hv_xasprintf("network %s has no DHCP server of the cluster, "
 					       "so the guest must be given the address that "
 					       "'hvcluster nic list %s' shows",
 					       wish->network, w->name));
-	else if (changes_address)
-		command_plan_warn(
-		    w->plan, hv_xasprintf("the guest gets the address when it renews its lease; "
-					  "one with a fixed address needs 'hvcluster vm cloud-init "
-					  "set %s --ip auto', or a change by hand",
-					  w->name));
+}
+
+static bool changes_address(const Hv__AddressChoice *choice, const struct nic_address *had)
+{
+	const struct ip_address *former =
+	    had && had->ip[!!choice->ipv6].family ? &had->ip[!!choice->ipv6] : NULL;
+
+	return former ? !choice->n_choices || strcmp(choice->choices[0], ip_text(former).text) != 0
+		      : choice->n_choices;
+}
+
+/* The seed keeps its address, so that stays taken, as one of `--ip` does. */
+static enum hv_rc keep_seeded(struct wishing *w, const struct vm_nic *nic,
+			      const struct ip_address *former, Hv__VmChange *change)
+{
+	_cleanup_doc_ xmlDocPtr doc = tree_read(change->xml);
+	struct ip_address noted;
+
+	if (!given_address_is_auto(doc, nic->mac))
+		return HV_OK;
+	if (w->by_owner) {
+		command_plan_text(
+		    w->plan,
+		    "no grant allows another address for a guest that has %s from cloud-init",
+		    ip_text(former).text);
+		w->plan->hint = GRANTED_HINT;
+		return HV_NOT_PERMITTED;
+	}
+	for (size_t i = 0; i < nic->given.count; i++)
+		if (ip_read(nic->given.at[i], &noted) && noted.family == former->family)
+			return HV_OK;
+	given_addresses_add(doc, nic->mac, ip_text(former).text, "");
+	free(change->xml);
+	change->xml = tree_text(xmlDocGetRootElement(doc));
+	return HV_OK;
+}
+
+/* For the latest wish, about a NIC that the VM has. Its definition may stay the same, so the note tells the change. */
+static enum hv_rc follow_change(struct wishing *w, const struct vm_nic *nic, Hv__VmChange *change)
+{
+	const Hv__NicWish *wish = w->wishes->nics[w->wishes->n_nics - 1];
+	const struct nic_address *had =
+	    nic_addresses_find(&w->present, nic->mac, cluster_network(w->c, wish->network));
+	bool moves = false;
+	enum hv_rc rc = HV_OK;
+
+	for (size_t i = 0; rc == HV_OK && i < wish->n_addresses; i++) {
+		const Hv__AddressChoice *choice = wish->addresses[i];
+
+		if (!changes_address(choice, had))
+			continue;
+		moves = true;
+		if (had && had->ip[!!choice->ipv6].family)
+			rc = keep_seeded(w, nic, &had->ip[!!choice->ipv6], change);
+	}
+	if (!*change->note &&
+	    (moves || (wish->sets_serves && wish->serves != (had ? had->serves : 0))))
+		message_set(&change->note,
+			    moves ? "its address is changed" : "what it serves is changed");
+	if (moves && gives_address(wish))
+		command_plan_warn(w->plan,
+				  hv_xasprintf("a guarded guest is cut off until it uses the new "
+					       "address. With DHCP that takes "
+					       "up to an hour, or a restart; with cloud-init it "
+					       "needs 'hvcluster vm cloud-init "
+					       "set %s --ip auto'",
+					       w->name));
+	return rc;
 }
 
 /* Without a name it is the one that only `planned` has. */
@@ -120,8 +183,7 @@ static const struct vm_nic *nic_of_change(const struct wishing *w, const struct 
 }
 
 enum hv_rc prepare_addresses_of_change(const struct cluster *c, Hv__VmTask *task,
-				       const Hv__VmChange *change,
-				       const struct nic_settings *settings,
+				       Hv__VmChange *change, const struct nic_settings *settings,
 				       struct command_plan *plan)
 {
 	const struct vm *vm = cluster_vm_by_name(c, task->name);
@@ -153,7 +215,9 @@ enum hv_rc prepare_addresses_of_change(const struct cluster *c, Hv__VmTask *task
 			nic_ask_of_seed(change->seed->seed->network_config, nic->mac, &ask);
 		rc = wish_for_nic(&w, nic, (uint32_t)i + 1, &ask);
 		if (rc == HV_OK && !ask.is_seeded)
-			warn_of_untold_guest(&w, vm_nics_find(w.present_nics, nic->mac));
+			warn_of_untold_guest(&w);
+		if (rc == HV_OK && !ask.is_seeded && vm_nics_find(w.present_nics, nic->mac))
+			rc = follow_change(&w, nic, change);
 	}
 	keep_present(&w, &planned);
 	return finish(&w, rc, sets_seed && vm->nic_addresses, &task->nic_wishes);
@@ -218,7 +282,7 @@ enum hv_rc prepare_addresses_of_vm(const struct cluster *c, Hv__Command *cmd,
 		nic_ask_of_seed(files ? files->network_config : "", planned.at[i].mac, &ask);
 		rc = wish_for_nic(&w, &planned.at[i], (uint32_t)i + 1, &ask);
 		if (rc == HV_OK && !ask.is_seeded && (!makes_seed(files) || *files->network_config))
-			warn_of_untold_guest(&w, false);
+			warn_of_untold_guest(&w);
 	}
 	keep_present(&w, &planned);
 	return finish(&w, rc, false, task ? &task->nic_wishes : &add->nic_wishes);

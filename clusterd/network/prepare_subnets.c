@@ -39,8 +39,7 @@ static bool may_be_barred_gateway(const struct vm_facts *facts, const struct vm_
 	const struct ip_text gateway = ip_text(&f->gateway);
 
 	return f->gateway.family && (n.guards & GUARD_ADDRESS) && !n.addresses.count &&
-	       (facts->has_several_networks || !(n.guards & GUARD_ROUTER) ||
-		name_list_has(&nic->given, gateway.text));
+	       (!nic->given.count || name_list_has(&nic->given, gateway.text));
 }
 
 static void warn_of_guests(const struct address_search *s, bool is_first, bool has_new_gateway,
@@ -96,15 +95,35 @@ static enum hv_rc check_subnet(struct address_search *s, const struct subnets *o
 		command_plan_warn(
 		    plan, hv_xasprintf("VM %s has %s, so it becomes the gateway, and may route",
 				       router->vm->name, ip_text(&router->ip).text));
-	if (!is_first && (has_new_gateway || ip_compare(&s->subnet.server, &was.server) != 0) &&
+	if (!is_first &&
+	    (has_new_gateway ||
+	     (was.server.family && ip_compare(&s->subnet.server, &was.server) != 0)) &&
 	    given_address_count(s->c, s->net->name))
-		command_plan_warn(plan,
-				  hv_xstrdup("guests with fixed addresses keep the former gateway "
-					     "and name server until 'hvcluster vm cloud-init set "
-					     "VM --ip auto'"));
+		command_plan_warn(
+		    plan,
+		    hv_xstrdup("guests keep the former gateway and name server until they renew "
+			       "their leases; "
+			       "those with fixed addresses until 'hvcluster vm cloud-init set "
+			       "VM --ip auto'"));
 	if (is_first || has_new_gateway)
 		warn_of_guests(s, is_first, has_new_gateway, plan);
 	return HV_OK;
+}
+
+static void warn_of_losses(const struct cluster *c, const struct network *net,
+			   struct command_plan *plan)
+{
+	const struct given_address *given;
+	struct told losers = {0};
+	struct subnet_facts f;
+
+	for (size_t i = 0; (given = given_address_at(c, net->name, i)); i++)
+		if (!subnet_facts(&net->subnets, given->ip.family, &f) ||
+		    !subnet_can_give(&f, &given->ip))
+			note(&losers, given->vm);
+	warn(
+	    plan, &losers,
+	    "these VMs lose an address, and get another one by 'hvcluster nic set VM NIC ip=auto'");
 }
 
 static void warn_of_others(const struct subnets *old, const struct subnets *next,
@@ -118,9 +137,12 @@ static void warn_of_others(const struct subnets *old, const struct subnets *next
 					 "machine outside the cluster has: give --range",
 					 next->of[i].subnet));
 	if (next->dhcp && !old->dhcp)
-		command_plan_warn(plan,
-				  hv_xstrdup("guests may also hear another DHCP server on this "
-					     "network, and take its offer first"));
+		command_plan_warn(
+		    plan, hv_xasprintf(
+			      "the DHCP server takes the address %s, which no other machine may "
+			      "have; guests "
+			      "may also hear another one on this network, and take its offer first",
+			      next->of->server));
 }
 
 enum hv_rc prepare_network_add(const struct cluster *c, const Hv__NetworkAdd *add,
@@ -147,6 +169,8 @@ enum hv_rc prepare_network_add(const struct cluster *c, const Hv__NetworkAdd *ad
 		continue;
 	rc = check_subnet(&search, before, AF_INET, plan);
 	rc = rc == HV_OK ? check_subnet(&search, before, AF_INET6, plan) : rc;
+	if (rc == HV_OK && add->subnets->force)
+		warn_of_losses(c, &net, plan);
 	if (rc == HV_OK && !net.vni)
 		warn_of_others(before, &next, plan);
 	return rc;

@@ -259,6 +259,23 @@ static enum hv_rc check_ask(struct wishing *w, const struct vm_nic *nic, const s
 	return ask->gateway && !has_gateway ? refuse(w, net, "gateway") : HV_OK;
 }
 
+/* DHCP knows a NIC only by its MAC address, so the other one would get this one's lease. */
+static bool has_namesake(const struct wishing *w, const struct vm_nic *nic,
+			 const struct network *net)
+{
+	const char *uuid;
+
+	for (size_t n = 0; (uuid = kept_cache_mac_user(kept_cache_main(), nic->mac, n)); n++) {
+		const struct vm *other = cluster_vm(w->c, uuid);
+		struct nic_addresses all;
+
+		nic_addresses_read(other->nic_addresses, &all);
+		if (other != w->vm && nic_addresses_find(&all, nic->mac, net))
+			return !nic_addresses_find(&w->present, nic->mac, net);
+	}
+	return false;
+}
+
 static void warn_of_twins(struct wishing *w, const struct vm_nic *nic, const struct nic_ask *ask)
 {
 	for (const struct asked_address *a = ask->at; a < ask->at + ask->count; a++) {
@@ -288,6 +305,14 @@ enum hv_rc wish_for_nic(struct wishing *w, const struct vm_nic *nic, uint32_t nu
 	wish->number = number;
 	wish->sets_serves = ask->sets_serves || (had && had->serves && !w->vm && !is_bound(w, net));
 	wish->serves = ask->sets_serves ? ask->serves : wish->sets_serves ? had->serves : 0;
+	if (rc == HV_OK && net && *nic->mac && has_namesake(w, nic, net)) {
+		if (ask->any || ask->count)
+			return refuse(w, net, "address for a second NIC with that MAC address");
+		command_plan_warn(w->plan, hv_xasprintf("VM %s gets no address on network %s, "
+							"where another NIC has its MAC address",
+							w->name, net->name));
+		return HV_OK;
+	}
 	for (int is_6 = 0; rc == HV_OK && net && *nic->mac && is_6 <= 1; is_6++) {
 		_cleanup_message_ Hv__AddressChoice *choice = MESSAGE_NEW(address_choice);
 		struct wish x = {w,

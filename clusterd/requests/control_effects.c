@@ -5,6 +5,7 @@
  * verdict in the trial does not count: the state may change meanwhile.
  */
 #include "clusterd/effects/shown.h"
+#include "clusterd/effects/trial_nics.h"
 #include "clusterd/requests/command_plan.h"
 #include "clusterd/requests/control_priv.h"
 #include "clusterd/requests/time_budget.h"
@@ -165,6 +166,7 @@ static bool begin_trial(struct tried_command *t, const struct view *v)
 	trial->proposer = v->self;
 	trial->now_us = v->now_us;
 	trial->topics = t->topics;
+	trial_nics_add(v->c, trial);
 	q.limit_ms = 2 * TRIAL_WAIT_MS; /* on_late() comes first */
 	q.body_case = HV__FORECAST_QUESTION__BODY_TRIAL;
 	q.trial = trial;

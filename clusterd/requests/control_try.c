@@ -4,6 +4,7 @@
  * begins a trial of all (resource/forecast/trial.h), in a lane of its own, which nothing else waits for.
  */
 #include "clusterd/effects/shown.h"
+#include "clusterd/effects/trial_nics.h"
 #include "clusterd/grants/granted.h"
 #include "clusterd/requests/command_plan.h"
 #include "clusterd/requests/control_priv.h"
@@ -185,6 +186,7 @@ static bool begin_trial(struct dry_run *d, const struct view *v, Hv__TryRequest 
 	d->question->topics = ~d->unknown_topics;
 	d->question->with_survive = true;
 	d->question->obstacles = steal_ptr(req->obstacles);
+	trial_nics_add(v->c, d->question);
 	q.limit_ms = TRY_LIMIT_MS;
 	q.body_case = HV__FORECAST_QUESTION__BODY_TRIAL;
 	q.trial = d->question;

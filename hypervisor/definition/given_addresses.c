@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/definition/given_addresses.h"
 
+#include "proto/seed.h"
+
 #define NAMESPACE "urn:hvcluster:addresses"
 #define NOTE "/domain/metadata/*[namespace-uri()='" NAMESPACE "']"
 
@@ -26,6 +28,13 @@ bool given_addresses_exist(xmlDocPtr doc)
 	return xpath_node(doc, NOTE);
 }
 
+bool given_address_is_auto(xmlDocPtr doc, const char *mac)
+{
+	_cleanup_values_ struct xpath_values marks = given_addresses_of_nic(doc, mac, "auto");
+
+	return marks.count;
+}
+
 void given_addresses_add(xmlDocPtr doc, const char *mac, const char *ip, const char *gateway)
 {
 	xmlNodePtr note = xpath_node(doc, NOTE), address;
@@ -36,7 +45,10 @@ void given_addresses_add(xmlDocPtr doc, const char *mac, const char *ip, const c
 	}
 	address = xmlAddChild(note, xmlNewDocNode(doc, NULL, BAD_CAST "address", NULL));
 	tree_set(address, NULL, "mac", mac);
-	tree_set(address, NULL, "ip", ip);
+	if (strcmp(ip, SEED_AUTO) == 0)
+		tree_set(address, NULL, "auto", "yes");
+	else
+		tree_set(address, NULL, "ip", ip);
 	if (*gateway)
 		tree_set(address, NULL, "gateway", gateway);
 }

@@ -5,7 +5,8 @@
  *   <address mac='52:0a:1b:2c:3d:4e' ip='192.0.2.10' gateway='192.0.2.1'/>
  *
  * The note finds a VM without a guest agent by its address. An entry counts while the VM has an
- * interface with that MAC address, so a copy does not inherit it.
+ * interface with that MAC address, so a copy does not inherit it. For `--ip auto` it has auto='yes' in place of the
+ * address, which the log gives later.
  */
 #ifndef HV_HYPERVISOR_DEFINITION_GIVEN_ADDRESSES_H
 #define HV_HYPERVISOR_DEFINITION_GIVEN_ADDRESSES_H
@@ -17,7 +18,8 @@ struct xpath_values given_addresses_of(xmlDocPtr doc);
 /* The attribute "ip" or "gateway" of the entries for this MAC address, which must be well-formed. */
 struct xpath_values given_addresses_of_nic(xmlDocPtr doc, const char *mac, const char *attribute);
 bool given_addresses_exist(xmlDocPtr doc);
-/* `gateway` may be empty. */
+bool given_address_is_auto(xmlDocPtr doc, const char *mac);
+/* `gateway` may be empty, and `ip` SEED_AUTO. */
 void given_addresses_add(xmlDocPtr doc, const char *mac, const char *ip, const char *gateway);
 void given_addresses_forget(xmlDocPtr doc);
 

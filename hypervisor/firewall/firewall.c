@@ -10,6 +10,7 @@
 #include "hypervisor/firewall/keeper_call.h"
 #include "hypervisor/firewall/record.h"
 #include "hypervisor/firewall/saved_ruleset.h"
+#include "hypervisor/firewall/survey.h"
 #include "hypervisor/firewall/taps.h"
 #include "hypervisor/query/query.h"
 
@@ -22,6 +23,8 @@
 #define EVERY_MS 5000
 #define RETRY_MS 100 /* doubles up to EVERY_MS */
 #define AWAIT_S 30
+#define HEAR_MS 15000
+#define LOOK_MS 5
 #define OPEN_SHOWN_US (3600 * HV_US_PER_S)
 #define UNLOADED "the firewall's rules cannot be loaded: "
 
@@ -36,7 +39,8 @@ static struct {
 	bool lacks_record, surveyed;
 	/* Each change of the plan gets the next version. */
 	uint64_t version, tunnel_version, servers_version, tried_version, loaded_version;
-	char *failure; /* of the latest round */
+	uint64_t index; /* of the log */
+	char *failure;	/* of the latest round */
 } fw = {.lock = PTHREAD_MUTEX_INITIALIZER,
 	.round_ended = PTHREAD_COND_INITIALIZER,
 	.version = 1,
@@ -300,6 +304,13 @@ void firewall_want(const Hv__HvFirewall *wanted)
 	changed(r);
 }
 
+void firewall_is_of(uint64_t index)
+{
+	LOCKED(r);
+
+	fw.index = index;
+}
+
 void firewall_put_taps(Hv__FilterTap *const *taps, size_t count)
 {
 	bool any = false;
@@ -440,7 +451,31 @@ static void take_counts(Hv__FilterCounts *from, Hv__FilterCounts *to)
 	}
 }
 
-enum hv_rc query_firewall(struct query *q, const Hv__FilterCountQuery *request _unused_,
+static bool has_heard_of(uint64_t index)
+{
+	LOCKED(r);
+
+	return fw.index >= index;
+}
+
+static enum hv_rc await_entry(struct query *q, uint64_t index)
+{
+	const uint64_t end_ms = mono_ms() + HEAR_MS;
+	_cleanup_free_ char *why = NULL;
+
+	while (!has_heard_of(index) || filter_survey_is_due()) {
+		if (mono_ms() > end_ms)
+			return query_fail(q, HV_TIMEOUT, NULL, "%s",
+					  has_heard_of(index)
+					      ? "libvirt does not name the guests' taps"
+					      : "the change has not arrived there");
+		poll(NULL, 0, LOOK_MS);
+	}
+	why = firewall_is_on() ? firewall_await() : NULL;
+	return why ? query_fail(q, HV_FAILED, NULL, "%s", why) : HV_OK;
+}
+
+enum hv_rc query_firewall(struct query *q, const Hv__FilterCountQuery *request,
 			  Hv__FilterCounts *reply)
 {
 	_cleanup_message_ Hv__FilterReply *answer = NULL;
@@ -448,6 +483,8 @@ enum hv_rc query_firewall(struct query *q, const Hv__FilterCountQuery *request _
 	_cleanup_free_ char *why = NULL;
 	struct keeper k = {fw.socket, -1};
 
+	if (request->index)
+		return await_entry(q, request->index);
 	if (!firewall_is_on())
 		return HV_OK;
 	call.counts = true;

@@ -19,6 +19,8 @@
 /* Goes on from the record of the former hypervisord. */
 void firewall_init(const char *run_dir);
 void firewall_want(const Hv__HvFirewall *wanted);
+/* What is wanted is that of this entry of the log. */
+void firewall_is_of(uint64_t index);
 /* Has the cluster a group or a filtered VM? */
 bool firewall_is_on(void);
 bool firewall_filters(const char *uuid);

@@ -137,6 +137,16 @@ void filter_survey_soon(struct conn *conn, const char *uuid)
 	pthread_mutex_unlock(&inbox.lock);
 }
 
+bool filter_survey_is_due(void)
+{
+	bool is_due;
+
+	pthread_mutex_lock(&inbox.lock);
+	is_due = inbox.busy_us;
+	pthread_mutex_unlock(&inbox.lock);
+	return is_due;
+}
+
 void filter_survey_check(void)
 {
 	bool overdue;

@@ -13,6 +13,8 @@
 void filter_survey_soon(struct conn *conn, const char *uuid);
 /* Main loop, every few seconds: raises a condition while libvirt holds a survey up. */
 void filter_survey_check(void);
+/* Are running guests still to be looked at? */
+bool filter_survey_is_due(void);
 /* Before a resume: the VM may have become filtered during its migration or restore. Blocks if so. */
 void filter_survey_before_resume(virConnectPtr v, const char *uuid);
 

@@ -9,6 +9,8 @@
 #include <sys/socket.h>
 
 #define LEASE_TIME "1h"
+/* dnsmasq binds such a lease to the client's DUID, which firmware, an installer and the system each choose anew. */
+#define LEASE_TIME_6 "10m"
 #define LABEL_LETTERS "abcdefghijklmnopqrstuvwxyz0123456789-"
 /* A guest that renews after a failover is not known yet, so the server must be authoritative. */
 #define FIXED                                                                                      \
@@ -68,7 +70,9 @@ static void put_subnet(struct buffer *out, const Hv__DhcpNetwork *net, const Hv_
 		      is_made_of(s->server, "0123456789abcdef.:") ? s->server : "");
 	put_name_servers(out, net, network.family);
 	if (network.family == AF_INET6) {
-		buffer_printf(out, "dhcp-range=%s,static,%u," LEASE_TIME "\n",
+		buffer_printf(out,
+			      "dhcp-match=set:firmware,option6:61\ndhcp-ignore=tag:firmware\n");
+		buffer_printf(out, "dhcp-range=%s,static,%u," LEASE_TIME_6 "\n",
 			      ip_text(&network).text, prefix);
 		buffer_printf(out, "enable-ra\nra-param=eth0,0,0\ndhcp-duid=0,%s\n", mac);
 		return;

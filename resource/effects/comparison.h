@@ -9,11 +9,13 @@
 #define HV_RESOURCE_EFFECTS_COMPARISON_H
 
 #include "proto/effect_list.h"
+#include "proto/forecast.pb-c.h"
 #include "resource/forecast/trial.h"
 
 struct comparison {
 	const struct trial *trial;
 	const struct cluster *before, *after;
+	const Hv__ForecastTrial *question; /* set by the caller, after comparison_begin() */
 	/* private: */
 	uint32_t asked_of_all, not_computed;
 	struct set asked_of_vms, groups;

@@ -221,6 +221,13 @@ const struct firewall_group *firewall_naming_network(const struct cluster *c, co
 		if (texts_have(c->firewall.groups[i].networks, c->firewall.groups[i].n_networks,
 			       network))
 			return &c->firewall.groups[i];
+	for (size_t i = 0; i < c->firewall.uses.count; i++) {
+		const struct firewall_use *use = c->firewall.uses.items[i];
+		const char *at = strchr(use->key, '@');
+
+		if (at && strcmp(at + 1, network) == 0)
+			return use->group;
+	}
 	return NULL;
 }
 

@@ -248,12 +248,17 @@ static char *plan_part(const struct typed *t, const struct subnet_facts *f, bool
 	return NULL;
 }
 
-/* The last address, or the one before it. IPv6 has a shorter one. */
-static void choose_server(const struct subnet_facts *f, struct subnet *one)
+/*
+ * The last address, or the one before it. IPv6 has a shorter one. Other machines may have any address outside the range,
+ * unless the network is private.
+ */
+static void choose_server(const struct subnet_facts *f, bool is_private, struct subnet *one)
 {
-	struct ip_address a = last_usable(f);
+	struct ip_address first, a = last_usable(f);
 
-	if (a.family == AF_INET6 && f->prefix < 112)
+	if (one->range && !is_private)
+		ip_range_read(one->range, &first, &a);
+	else if (a.family == AF_INET6 && f->prefix < 112)
 		a = ip_step(ip_with_host_bits(f->network, 112, true), -1);
 	if (one->gateway && strcmp(one->gateway, ip_text(&a).text) == 0)
 		a = ip_step(a, -1);
@@ -262,7 +267,8 @@ static void choose_server(const struct subnet_facts *f, struct subnet *one)
 
 enum { GATEWAYS, RANGES, SERVERS, PARTS };
 
-static char *plan_parts(const struct typed parts[PARTS], int family, struct subnets *s)
+static char *plan_parts(const struct typed parts[PARTS], int family, bool is_private,
+			struct subnets *s)
 {
 	struct subnet *one = subnet_of(s, family);
 	struct subnet_facts f;
@@ -282,7 +288,7 @@ static char *plan_parts(const struct typed parts[PARTS], int family, struct subn
 	if (!s->dhcp)
 		free(steal_ptr(one->server));
 	else if (!one->server)
-		choose_server(&f, one);
+		choose_server(&f, is_private, one);
 	if (!fault && one->server && one->gateway && strcmp(one->server, one->gateway) == 0)
 		return fault_of(&parts[GATEWAYS], one->gateway,
 				"is the DHCP server's address, which is no router: give that "
@@ -341,7 +347,7 @@ char *subnets_plan(const struct subnets *old, const Hv__Subnets *cmd, bool is_pr
 	fault = fault ? fault : plan_switch("--forward-dns", cmd->forward_dns, &ret->forwards);
 	for (size_t i = 0; !fault && i < ARRAY_SIZE(families); i++) {
 		fault = plan_subnet(&subnets, subnet_of(old, families[i]), families[i], ret);
-		fault = fault ? fault : plan_parts(parts, families[i], ret);
+		fault = fault ? fault : plan_parts(parts, families[i], is_private, ret);
 	}
 	fault = fault ? fault : plan_dns(old, cmd, ret);
 	if (fault || ret->n_of)

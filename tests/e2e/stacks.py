@@ -130,6 +130,21 @@ class Guest(Stack):
         said = self.sh(f"busybox udhcpc -f -q -n -t {tries} -T 1 -O mtu -i eth{number} -s {script}", check=False)
         return said.partition("LEASE ")[2].splitlines()[0].split("|") if "LEASE" in said else []
 
+    def is_refused_its_lease(self) -> bool:
+        """Asks all servers to extend the lease of eth0's address, as a client does shortly before its end."""
+        mac, address = self.sh("ip -br link show eth0; ip -br -4 address show eth0").split()[2::4][:2]
+        own = socket.inet_aton(address.partition("/")[0])
+        request = (b"\1\1\6\0" + os.urandom(4) + b"\0\0\x80\0" + own + bytes(12) + bytes.fromhex(mac.replace(":", "")) + bytes(202) +
+                   b"\x63\x82\x53\x63\x35\1\3\xff")
+        with self.socket(socket.SOCK_DGRAM) as line, contextlib.suppress(TimeoutError):
+            line.setsockopt(socket.SOL_SOCKET, socket.SO_BROADCAST, 1)
+            line.setsockopt(socket.SOL_SOCKET, socket.SO_BINDTODEVICE, b"eth0")
+            line.settimeout(1.5)
+            line.bind(("", 68))
+            line.sendto(request, ("255.255.255.255", 67))
+            return line.recv(1500)[240:243] == b"\x35\1\6"
+        return False
+
 
 def machine(lab: Lab, *addresses: str) -> Stack:
     """A computer on the switch of filtered.wire()."""

@@ -18,6 +18,7 @@ from test_firewall_groups import NOT_PERMITTED, Owner
 
 TINY = "--memory 32M --vcpus 1 --disk 1M --wait"
 SERVER = "10.0.7.254"
+EXISTS = 4
 
 
 class Site:
@@ -165,6 +166,88 @@ def test_an_address_comes_back_with_its_guest(site):
     assert site.ips("web") == ["10.9.0.4"]
 
 
+@pytest.mark.hosts(1)
+def test_a_nic_whose_address_changes(site):
+    site.run("network add back --private --subnet 10.0.7.0/29 --gateway 10.0.7.1 --range 10.0.7.2-10.0.7.3",
+             f"vm create seeded {TINY} --stopped --net back --ip auto")
+    web = site.guest("web", "--net back")
+    site.run("vm set web guard=on")
+    assert web.lease()[0] == "10.0.7.3/29"
+    assert "its address is changed" in site.run("nic set seeded 1 ip=10.0.7.4 --wait")
+    assert "no free address" in site.refusal(f"vm create late {TINY} --stopped --net back"), "cloud-init still sets the former one"
+    site.run("vm cloud-init set seeded --ip auto --wait", f"vm create late {TINY} --stopped --net back")
+    assert site.ips("late") == ["10.0.7.2"] and "10.0.7.4/29" in seed(site.lab, "seeded", "network-config")
+
+    assert "cut off" in site.run("nic set web 1 ip=10.0.7.5 --wait")
+    soon(web.is_refused_its_lease, "the guest is told that its address is gone")
+    assert "loses a guard: dhcp,router" in site.run("nic set web 1 serves=dhcp,router --dry-run")
+    told = site.run("network set back --subnet 10.0.8.0/29 --gateway none --range none --force --dry-run")
+    assert "lose an address" in told and "VM web loses a guard: address" in told
+
+    mac = site.cluster.json("nic", "list", "web")["nics"][0]["mac"]
+    assert "gets no address" in site.run(f"vm create twin {TINY} --stopped --net back --mac {mac}") and not site.ips("twin")
+    assert "matches no NIC" in site.run("firewall add web --vm web --incoming allow --block ssh,from=vm:late@bakc")
+    site.run("firewall set web --block ssh,from=vm:late@lan")
+    assert "group web names" in site.refusal("network remove lan --force")
+    site.run("network set lan --subnet 10.9.0.0/24 --range 10.9.0.20-10.9.0.39")
+    assert "takes the address 10.9.0.39" in site.run("network set lan --dhcp on")
+
+
+@pytest.mark.hosts(1)
+def test_a_projects_network_and_its_addresses_come_back(site):
+    def remove_all():
+        site.run("vm remove router --yes --wait", "vm remove db --yes --wait", "firewall remove inner --force", "network remove own")
+
+    def nics():
+        return [[nic[key] for key in ("ips", "gateway", "serves")] for vm in ("router", "db")
+                for nic in site.cluster.json("nic", "list", vm)["nics"]]
+    site.run("project add red --storage new", "network add own --private --project red --subnet 10.0.7.0/24 --gateway 10.0.7.1",
+             f"vm create router {TINY} --stopped --project red --net own --ip gateway", f"vm create db {TINY} --stopped --project red --net own",
+             "nic set db 1 ip=10.0.7.77 serves=dhcp --wait", "firewall add inner --vm db --network own --allow ssh", "config save /root/saved")
+    before = nics()
+    (site.lab.shared / "saved.yaml").write_text(site.cluster.run("export").stdout)
+    remove_all()
+    site.run("project remove red", "config restore /root/saved --yes")
+    assert nics() == before and site.cluster.json("firewall", "show", "inner")["groups"][0]["networks"] == ["own"]
+    remove_all()
+    site.run("apply /srv/vms/saved.yaml --yes")
+    assert nics() == before and not site.cluster.json("apply", "/srv/vms/saved.yaml", "--exact")["steps"]
+
+
+@pytest.mark.hosts(1)
+def test_a_guarded_guest_passes_for_no_other_vm(site):
+    site.run("network add back --private --subnet 10.0.7.0/24", "project add red --storage new --network lan --network back",
+             f"vm create Far_1 {TINY} --stopped --net back", f"vm create far-1 {TINY} --stopped --project red --net back")
+    assert {one["host_name"]: one["vm"] for one in site.cluster.json("network", "show", "back")["networks"][0]["addresses"]} == {
+        "far-1.back.internal": "Far_1", "": "far-1"}
+    server, forger = site.guest("server", "--net lan").serve(22), site.guest("forger", "--net lan --project red")
+    router = machine(site.lab, "10.0.7.2/32")
+    site.run("vm set forger guard=on", "firewall add server --vm server --allow ssh,from=vm:Far_1 --wait")
+    server.sh("ip address add 10.9.0.2/24 dev eth0; ip route add default dev eth0")
+    router.sh("ip route add default dev eth0")
+    assert router.connects("10.9.0.2", 22)
+    router.sh("ip link set eth0 down")
+    forger.sh("ip address add 10.0.7.2/32 dev eth0; ip route add default dev eth0")
+    server.sh("ip neighbour flush all")
+    assert not forger.connects("10.9.0.2", 22)
+
+
+@pytest.mark.hosts(2)
+def test_wait_names_a_host_that_lacks_the_rules(site):
+    web = site.guest("web", "--net lan", "host2").serve(22)
+    desk = machine(site.lab, "10.9.0.1/24")
+    web.sh("ip address add 10.9.0.2/24 dev eth0")
+    site.run("firewall add web --vm web --allow ssh --wait")
+    soon(lambda: desk.connects("10.9.0.2", 22), "the network works")
+    for _ in range(3):
+        site.run("firewall set web --remove-allow ssh --wait")
+        assert not desk.connects("10.9.0.2", 22)
+        site.run("firewall set web --allow ssh --wait")
+        assert desk.connects("10.9.0.2", 22)
+    site.lab.signal("host2", "join-server", "STOP")
+    assert "stored, but host2 may still have the former rules" in site.refusal("firewall set web --allow ping --wait")
+
+
 @pytest.mark.telling
 @pytest.mark.hosts(1)
 def test_an_owners_router_lends_nothing(site):
@@ -182,6 +265,11 @@ def test_an_owners_router_lends_nothing(site):
     site.run("nic set router 1 addresses=10.9.0.20")
     for setting in "serves=dhcp", "ip=none", "ip=10.9.0.25":
         owner.run(f"nic set router 1 {setting}", NOT_PERMITTED)
+    site.run(f"vm create lent {TINY} --stopped --net lan", f"vm create other {TINY} --stopped --net lan",
+             "access grant add token:ann owner --vm lent")
+    assert "another VM has it" in owner.run(f"nic set lent 1 ip={site.ips('other')[0]}", EXISTS), "neither has a project"
+    owner.run("firewall add red:own --vm db --incoming allow --block ssh,from=vm:router --wait")
+    assert "from cloud-init" in owner.run("nic set router 2 ip=10.0.7.9", NOT_PERMITTED)
     site.run("nic set router 1 addresses=none", "network set red.back --forward-dns on")
     (site.lab.shared / "own.yaml").write_text("networks:\n  red.back: {private: true, project: red, domain: red.example}\n")
     assert "network set red.back" in site.run("apply /srv/vms/own.yaml"), "an owner may not use network add for this"
@@ -214,8 +302,8 @@ def test_the_internet_but_not_the_lan_except_one_server(site):
     line = "firewall add no-lan --vm web --incoming allow --block any,to=10.0.0.0/8 --except https,to=10.9.0.5-10.9.0.9"
     told = site.run(f"{line} --dry-run")
     assert "all traffic to 10.0.0.0/8 but 10.9.0.5-10.9.0.9" in " ".join(told.split()) and " from " not in told
-    site.run(line)
-    soon(lambda: not web.connects("10.9.0.1", 443), "the LAN is blocked")
+    site.run(f"{line} --wait")
+    assert not web.connects("10.9.0.1", 443), "the LAN is blocked"
     for address, port, passes in ("192.0.2.80", 22, True), ("10.9.0.7", 443, True), ("10.9.0.7", 22, False):
         assert web.connects(address, port) == passes
         assert site.cluster.json("firewall", "explain", "web", "--to", address, f"tcp/{port}")["reaches"] == passes

@@ -123,6 +123,48 @@ Test(ports, the_last_outgoing_rule_takes_all_limits_with_it)
 			 "! VM db1 becomes OPEN: all traffic to everybody\n");
 }
 
+Test(ports, a_ban_is_told_where_it_meets_an_allow_for_other_peers)
+{
+	must(firewall("add db vm=db1 allow=tcp/22,from=tag:app deny=tcp/1-1023,from=10.0.0.0/8"));
+	cr_expect_str_eq(try_group("set db -deny=tcp/1-1023,from=10.0.0.0/8"),
+			 "VM db1 becomes OPEN: tcp/22 from tag:app within 10.0.0.0/8\n");
+	cr_expect_str_eq(try_group("set db block=any,from=tag:bad"),
+			 "VM db1 becomes closed: tcp/22 from tag:app that is also tag:bad\n");
+}
+
+Test(ports, a_named_vm_is_judged_with_all_that_it_is)
+{
+	must(firewall("add db vm=db1 allow=tcp/22,from=tag:app"));
+	cr_expect_str_eq(try_group("set db allow=tcp/22,80,from=vm:app1"),
+			 "VM db1 becomes OPEN: tcp/80 from VM app1\n");
+	add_vm("far", "red", NIC("04", "br1"));
+	cr_expect_str_empty(try_group("set db allow=tcp/80,from=vm:far"),
+			    "no router brings a MAC address");
+	cr_expect_str_empty(try_put("db1", "tags", "app"), "it is not its own peer");
+}
+
+Test(ports, a_vm_that_may_route_loses_what_its_mac_address_was_allowed)
+{
+	must(firewall("add db vm=db1 allow=tcp/22,from=tag:app"));
+	expect_line(try_put("app1", "guard", "on,-router"),
+		    "! VM db1 becomes closed: tcp/22 from VM app1\n");
+}
+
+Test(ports, only_networks_with_a_nic_of_the_vm_are_named)
+{
+	Hv__NetworkAdd net = HV__NETWORK_ADD__INIT;
+
+	net.name = "back";
+	net.bridge = "br1";
+	must(SENT(NETWORK_ADD, &net));
+	add_vm("both", "red", NIC("04", "br0") NIC("05", "br1"));
+	add_vm("inner", "red", NIC("06", "br1"));
+	cr_expect_str_eq(
+	    try_group("add back project=red network=back allow=tcp/22"),
+	    "VM inner becomes closed: all traffic but tcp/22 from everybody\n"
+	    "VM both becomes closed: all traffic but tcp/22 from everybody, on back\n");
+}
+
 Test(ports, guards_that_go_are_named)
 {
 	cr_expect_str_eq(try_put("db1", "guard", "on,-dhcp"), "VM db1 loses a guard: dhcp\n");

@@ -258,6 +258,29 @@ Test(views, a_vm_does_not_escape_a_deny_by_replacing_its_nic)
 	cr_expect_str_eq(r->firewall_explain->paths[0]->client_address, "10.0.1.5");
 }
 
+Test(views, explain_gives_up_on_too_many_denied_client_ports)
+{
+	must(firewall("add db tag=db allow=tcp/22"));
+	for (unsigned port = 40000; port < 40400; port += 16) {
+		_cleanup_free_ char *line =
+		    hv_xasprintf("set db deny=tcp/%u,%u,%u,%u,%u,%u,to=any", port, port + 2,
+				 port + 4, port + 6, port + 8, port + 10);
+
+		must(firewall(line));
+		must(explain("db1", "app1", "tcp/22"));
+		cr_assert(port > 40000 || answer_has("40000-40000,40002-40002"));
+	}
+	cr_expect(r->firewall_explain->reaches && answer_has("too many ports"));
+}
+
+Test(views, removing_an_allow_takes_its_commented_twin_but_a_deny_keeps_it)
+{
+	must(firewall("add db allow=tcp/22 allow=tcp/22,comment=x deny=ping deny=ping,comment=y"));
+	must(firewall("set db -allow=tcp/22 -deny=ping"));
+	must(list("db", "", ""));
+	cr_expect(!answer_has("tcp/22") && answer_has("ping,comment=y"));
+}
+
 Test(views, a_vm_that_lacks_a_group_is_shown_as_closed)
 {
 	add_vm_naming("lost", "", "gone", false);
@@ -319,6 +342,16 @@ Test(members, explain_takes_and_names_nothing_foreign)
 	must(AS_ANN(explain("db1", "10.0.0.3", "ping")));
 
 	cr_expect(answer_has("from=project:...") && !answer_has("blue") && !answer_has(THEIRS));
+}
+
+Test(members, a_rule_does_not_tell_a_foreign_vms_name)
+{
+	must(firewall("add db tag=db allow=ping,from=vm:" THEIRS " allow=ssh,from=vm:app1"));
+
+	must(AS_ANN(list("db", "", "")));
+	cr_expect(answer_has("from=vm:...") && answer_has("from=vm:app1") && !answer_has(THEIRS));
+	must(AS_ANN(explain("db1", "app1", "ping")));
+	cr_expect(!answer_has(THEIRS));
 }
 
 Test(members, a_dry_run_tells_nothing_of_other_projects)

@@ -100,7 +100,7 @@ static void write_bans(const struct way *w, const Hv__FilterGroup *g, struct gro
 
 /*
  * The chain accepts a UDP packet of the other direction if this direction would let its answer in anyway.
- * It is built from its end. Exceptions are left out, so their flows are remembered. NULL: it would accept none.
+ * The rules are written last one first. Exceptions are left out, so their flows are remembered. NULL: it would accept none.
  */
 static const char *served_chain(const struct way *w)
 {

@@ -55,6 +55,8 @@ static const char *other_sources(const struct way *w, const char *taken)
 	struct buffer rules = {0};
 
 	buffer_printf(&rules, IP4 "ip saddr 0.0.0.0 udp sport 68 udp dport 67 return\n");
+	/* A guest whose address was changed asks all servers for the former one, and must be told no. */
+	buffer_printf(&rules, IP4 "ip daddr 255.255.255.255 udp sport 68 udp dport 67 return\n");
 	buffer_printf(&rules, ARP "arp saddr ip 0.0.0.0 return\n");
 	buffer_printf(&rules, IP6 "ip6 saddr :: meta l4proto 58 return\n");
 	if (taken) {
