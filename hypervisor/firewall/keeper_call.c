@@ -10,9 +10,11 @@
 
 #include <poll.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <string.h>
 #include <sys/pidfd.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 
 #define PROGRAM "firewall-keeper"
@@ -77,6 +79,19 @@ static bool await_answer(int fd, pid_t pid)
 	return false;
 }
 
+static atomic_bool has_started; /* a keeper */
+
+/* An inherited keeper of an earlier release would leave out the rules that it does not know, also bans. */
+static bool is_of_other_program(pid_t pid)
+{
+	_cleanup_free_ char *program = child_program(PROGRAM),
+			    *path = hv_xasprintf("/proc/%d/exe", (int)pid);
+	struct stat installed, running;
+
+	return !has_started && stat(program, &installed) == 0 && stat(path, &running) == 0 &&
+	       (installed.st_dev != running.st_dev || installed.st_ino != running.st_ino);
+}
+
 Hv__FilterReply *keeper_call(struct keeper *k, const Hv__FilterCall *call, char **ret_why)
 {
 	_cleanup_close_ int fd = connect_to(k->socket);
@@ -99,7 +114,9 @@ Hv__FilterReply *keeper_call(struct keeper *k, const Hv__FilterCall *call, char 
 	} else if (frame_receive(fd, &hv__filter_reply__descriptor, IDLE_MS, &reply) != HV_OK) {
 		*ret_why = hv_xstrdup(PROGRAM " has ended without an answer");
 	}
-	if (!reply)
+	if (reply)
+		reply->outdated |= is_of_other_program(peer.pid);
+	else
 		keeper_forget(k);
 	return reply;
 }
@@ -145,6 +162,7 @@ Hv__FilterReply *keeper_provide(struct keeper *k, char **ret_why)
 		reply = keeper_call(k, &end, &why);
 		keeper_forget(k);
 	}
+	has_started = true;
 	*ret_why = start(k->socket);
 	return *ret_why ? NULL : keeper_call(k, &look, ret_why);
 }
