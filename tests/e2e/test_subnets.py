@@ -202,8 +202,9 @@ def test_a_projects_network_and_its_addresses_come_back(site):
         return [[nic[key] for key in ("ips", "gateway", "serves")] for vm in ("router", "db")
                 for nic in site.cluster.json("nic", "list", vm)["nics"]]
     site.run("project add red --storage new", "network add own --private --project red --subnet 10.0.7.0/24 --gateway 10.0.7.1",
-             f"vm create router {TINY} --stopped --project red --net own --ip gateway", f"vm create db {TINY} --stopped --project red --net own",
-             "nic set db 1 ip=10.0.7.77 serves=dhcp --wait", "firewall add inner --vm db --network own --allow ssh", "config save /root/saved")
+             f"vm create router {TINY} --stopped --project red --net own --ip gateway",
+             f"vm create db {TINY} --stopped --project red --net own", "nic set db 1 ip=10.0.7.77 serves=dhcp --wait",
+             "firewall add inner --vm db --network own --allow ssh", "config save /root/saved")
     before = nics()
     (site.lab.shared / "saved.yaml").write_text(site.cluster.run("export").stdout)
     remove_all()
