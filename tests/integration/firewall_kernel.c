@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* firewall_kernel [--vlans]: does the kernel agree with the judge of `firewall explain` on random rules? Needs root. */
+/* firewall_kernel [--vlans|--quick]: does the kernel agree with the judge of `firewall explain` on random rules? Needs root. */
 #include "tests/integration/firewall_wire.h"
 
 #include "base/text.h"
 
 #define SETS 300
+#define QUICK_SETS 60
 #define QUESTIONS 300
 #define PORTS 4
 #define PICK(list) ((list)[below(ARRAY_SIZE(list))])
@@ -253,18 +254,19 @@ static void try_set(unsigned set)
 int main(int argc, char **argv)
 {
 	const bool vlans = argc > 1 && strcmp(argv[1], "--vlans") == 0;
+	const unsigned sets = argc > 1 && strcmp(argv[1], "--quick") == 0 ? QUICK_SETS : SETS;
 
 	wire_enter();
 	wire_add_taps(vlans);
 	try_cases(vlans);
-	for (unsigned set = 1; set <= SETS; set++) {
+	for (unsigned set = 1; set <= sets; set++) {
 		first_port = 1000 + 10 * set;
 		try_set(set);
 	}
 	printf("%d sets agree: %u reach, %u denied, %u without a rule, %u closed, %u with a "
 	       "foreign address, %u blocked, %u by the guard dhcp\n",
-	       SETS, causes[0], causes[1], causes[2], causes[3], causes[4], causes[5], causes[6]);
+	       sets, causes[0], causes[1], causes[2], causes[3], causes[4], causes[5], causes[6]);
 	for (size_t i = 0; i < ARRAY_SIZE(causes); i++)
-		hv_assert(causes[i] > SETS / 2);
+		hv_assert(causes[i] > sets / 2);
 	return 0;
 }

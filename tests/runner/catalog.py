@@ -35,6 +35,7 @@ PLAIN_PART: dict[str, tuple[dict[str, str], tuple[str, ...]]] = {
     "unit/test_brain_rules_random": ({"HV_SEEDS": "1..10"}, ()),
     "unit/test_brain_tangle": ({}, ("--filter", "brain_tangle/!(three_*)")),
     "unit/test_survive_bound": ({"SURVIVE_SEEDS": "20"}, ()),
+    "integration/firewall_kernel": ({}, ("--quick",)),
     "integration/keeper": ({}, ("Rounds", "Damage", "Stopped"))}
 LONG_PROGRAMS = {"integration/cpu_models"}
 # Each former release takes minutes to build. --all has the first, 0.4.0 and the latest.
