@@ -118,12 +118,17 @@ def expect_lease(site):
     wait_until(lambda: f"bound {WEB} {DHCP_SERVER}" in site.sh("web", "cat /udhcpc.log"), PATIENCE, "web's lease")
 
 
-def expect_renewal(site):
-    """udhcpc asks the server's own address, and would say so if it had to broadcast or to begin anew."""
+def renew(site):
+    """Whether the server answered at its own address: udhcpc says so if it had to broadcast."""
     site.sh("web", ": >/udhcpc.log; kill -USR1 $(cat /udhcpc.pid)")
     said = wait_until(lambda: site.sh("web", "! grep -qE '^(renew|bound)' /udhcpc.log || cat /udhcpc.log"), PATIENCE, "an answer")
     assert f"sending renew to server {DHCP_SERVER}" in said and said.endswith(f"renew {WEB} {DHCP_SERVER}"), said
-    assert "broadcast" not in said, said
+    return "broadcast" not in said
+
+
+def expect_renewal(site):
+    """udhcpc misses an answer that comes before it has closed the socket of its request."""
+    wait_until(lambda: renew(site), PATIENCE, "a renewal without a broadcast")
 
 
 def echo(line, size=1):
