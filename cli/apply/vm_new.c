@@ -158,7 +158,8 @@ static enum hv_rc plan_clone(struct plan *plan, const json_t *want, const json_t
 	}
 	nics = json_object_get(forecast, "nics");
 	for (size_t i = 0; i < json_array_size(nics); i++)
-		json_object_del(json_array_get(nics, i), "mac");
+		EACH_TAG (key, "mac,ip,.ips,serves")
+			json_object_del(json_array_get(nics, i), key);
 	return put_nics(plan, step, want, nics, true);
 }
 
@@ -244,6 +245,27 @@ static enum hv_rc plan_create(struct plan *plan, const json_t *want, json_t *for
 	return rc;
 }
 
+/* The step that makes the VM writes its addresses for cloud-init, and a later `nic set` would not change those. */
+static enum hv_rc refuse_late_addresses(struct plan *plan, const json_t *want)
+{
+	const json_t *nics = json_object_get(want, "nics"), *seeded = json_object_get(want, "ips");
+
+	if (!*text_at(want, "template") && !*text_at(want, "image") && !seeded)
+		return HV_OK;
+	for (size_t i = 0; i < json_array_size(nics); i++) {
+		const json_t *ips = json_object_get(json_array_get(nics, i), "ip");
+
+		for (size_t k = 0; text_in(ips, k); k++)
+			if (!value_is(text_in(ips, k), "auto") &&
+			    !(text_in(seeded, i) && strstr(text_in(seeded, i), text_in(ips, k))))
+				return plan_refuse(
+				    plan, HV_BAD_INPUT, "the VM's key 'ips'",
+				    "cloud-init would not learn the 'ip' of its interface %zu",
+				    i + 1);
+	}
+	return HV_OK;
+}
+
 static enum hv_rc plan_with_new_disks(struct plan *plan, const json_t *want, const json_t *source,
 				      json_t *forecast)
 {
@@ -256,6 +278,7 @@ static enum hv_rc plan_with_new_disks(struct plan *plan, const json_t *want, con
 				   "an administrator's export, which has the xml" OR_ELSE
 				   "the file without 'uuid', for a new VM",
 				   "no VM has its UUID, and only its xml can bring it back");
+	rc = rc == HV_OK ? refuse_late_addresses(plan, want) : rc;
 	if (rc != HV_OK)
 		return rc;
 	rc = source ? plan_clone(plan, want, source, forecast) : plan_create(plan, want, forecast);

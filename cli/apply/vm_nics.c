@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The steps for a VM's network interfaces. */
+#include "base/subnet.h"
 #include "cli/apply/defaults.h"
 #include "cli/apply/firewall.h"
 #include "cli/apply/left_out.h"
@@ -10,10 +11,35 @@
 
 #define SETTINGS "model,link,inbound,outbound"
 #define GUARDS "guard,addresses"
-#define PLACE "ip,serves"
 #define NONE SIZE_MAX
 
 /* ---- which interface an entry means */
+
+static bool has_ip(const json_t *now, const char *word)
+{
+	struct ip_address ip;
+
+	if (subnet_or_address_read(word, &ip))
+		return value_has(json_object_get(now, ".ips"), ip_text(&ip).text);
+	return value_is(word, "auto") ? json_object_get(now, "ip") != NULL
+				      : value_has(json_object_get(now, "ip"), word);
+}
+
+/* A family that `ip` lacks keeps its address, and a gateway is a router by itself. */
+static void forget_met_wishes(json_t *changed, const json_t *now)
+{
+	const json_t *ips = json_object_get(changed, "ip"),
+		     *serves = json_object_get(changed, "serves");
+	bool is_met = json_array_size(ips) || !json_object_get(now, "ip");
+
+	for (size_t i = 0; text_in(ips, i); i++)
+		is_met &= has_ip(now, text_in(ips, i));
+	if (is_met)
+		json_object_del(changed, "ip");
+	if (has_ip(now, "gateway") &&
+	    value_has(serves, "dhcp") == value_has(json_object_get(now, "serves"), "dhcp"))
+		json_object_del(changed, "serves");
+}
 
 static json_t *changed_keys(const json_t *nic, const json_t *now)
 {
@@ -21,9 +47,7 @@ static json_t *changed_keys(const json_t *nic, const json_t *now)
 
 	if (is_at(now, ".bridge", text_at(changed, "network")))
 		json_object_del(changed, "network");
-	if (json_object_get(now, "ip") &&
-	    value_is(text_in(json_object_get(changed, "ip"), 0), "auto"))
-		json_object_del(changed, "ip");
+	forget_met_wishes(changed, now);
 	return changed;
 }
 
@@ -138,9 +162,10 @@ static enum hv_rc add_nic(struct plan *plan, const json_t *nic, bool beside_guar
 	EACH_TAG (key, "mac," SETTINGS)
 		if (!field_is_preset(field_find(nic_fields, key), json_object_get(nic, key)))
 			step_pair(step, key, json_object_get(nic, key));
-	EACH_TAG (key, PLACE)
-		if (json_array_size(json_object_get(nic, key)))
-			put_key(step, key, json_object_get(nic, key));
+	if (json_object_get(nic, "ip"))
+		put_key(step, "ip", json_object_get(nic, "ip"));
+	if (json_array_size(json_object_get(nic, "serves")))
+		put_key(step, "serves", json_object_get(nic, "serves"));
 	EACH_TAG (key, GUARDS)
 		if (!field_is_preset(field_find(nic_fields, key), json_object_get(nic, key)))
 			put_key(step, key, json_object_get(nic, key));
@@ -155,7 +180,7 @@ static enum hv_rc change_nic(struct plan *plan, const json_t *nic, const json_t 
 	json_auto_t *changed = changed_keys(nic, now);
 	struct step *step = NULL;
 
-	EACH_TAG (key, "network," SETTINGS "," GUARDS "," PLACE) {
+	EACH_TAG (key, "network," SETTINGS "," GUARDS ",ip,serves") {
 		if (!json_object_get(changed, key))
 			continue;
 		step = step ? step : nic_step(plan, ACTION_CHANGE, "nic set", present, i);

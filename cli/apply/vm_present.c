@@ -59,6 +59,7 @@ static json_t *nic_object(const Hv__NicInfo *n)
 		json_object_set_new(nic, "ip",
 				    n->gateway ? json_pack("[s]", "gateway")
 					       : value_of_names(n->ips, n->n_ips));
+	json_object_set_new(nic, ".ips", value_of_names(n->ips, n->n_ips));
 	/* A gateway is a router by itself, which is the last of the list. */
 	json_object_set_new(nic, "serves", value_of_names(n->serves, n->n_serves - n->gateway));
 	value_sort(json_object_get(nic, "ip"));

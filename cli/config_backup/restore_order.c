@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * A backup has the projects and their own networks after the VMs. But a VM keeps an address, and a group a network,
- * only if that network exists. Then these come first, with the templates and targets that a project lists.
+ * only if that network exists. If one needs it, the projects and their networks move before the VMs. So do the
+ * templates and targets, which a project lists; a template on such a network loses its address.
  */
 #include "cli/config_backup/restore_order.h"
 

@@ -27,8 +27,7 @@ struct network {
 	json_t *interfaces;
 	struct address own[WORDS_MAX];
 	size_t n_own;
-	bool uses_dhcp;
-	bool asks_log[HV_MAX_DEVICE_OPTIONS]; /* by interface */
+	bool uses_dhcp, asks_log;
 };
 
 /* Each option takes several values between commas or spaces. The array is the caller's. */
@@ -100,8 +99,7 @@ static enum hv_rc add_subnet(struct network *n, const char *word, json_t *subnet
 
 	if (automatic_type(word)) {
 		n->uses_dhcp |= strcasecmp(word, "dhcp") == 0;
-		n->asks_log[json_array_size(n->interfaces)] |=
-		    strcasecmp(word, "auto") == 0 || strcasecmp(word, "gateway") == 0;
+		n->asks_log |= strcasecmp(word, "auto") == 0 || strcasecmp(word, "gateway") == 0;
 		json_array_append_new(subnets, json_pack("{ss}", "type", automatic_type(word)));
 		return HV_OK;
 	}
@@ -227,21 +225,6 @@ static enum hv_rc add_dns(struct network *n)
 	return HV_OK;
 }
 
-/* After all fixed addresses, which add_gateway() finds by their place. */
-static bool note_automatic(const struct network *n, Hv__VmSpec *spec)
-{
-	const size_t fixed = spec->n_addresses;
-
-	for (size_t i = 0; i < spec->n_macs; i++) {
-		if (!n->asks_log[i])
-			continue;
-		MESSAGE_APPEND(spec, addresses, MESSAGE_NEW(given_address));
-		message_set(&spec->addresses[spec->n_addresses - 1]->mac, spec->macs[i]);
-		message_set(&spec->addresses[spec->n_addresses - 1]->ip, SEED_AUTO);
-	}
-	return spec->n_addresses > fixed;
-}
-
 static enum hv_rc add_all(struct network *n, Hv__VmSpec *spec)
 {
 	const struct options *o = &n->cli->options;
@@ -281,7 +264,7 @@ enum hv_rc cloud_network_read(struct cli *cli, Hv__VmSpec *spec)
 	message_set(&spec->network_config, text);
 	if (o->gateways.count && !o->dns.count && !n.uses_dhcp)
 		cli_notice(cli, NOTICE_CLOUD_INIT, "without --dns the guest has no name server");
-	if (!note_automatic(&n, spec) && !n.n_own && (o->dns.count || o->dns_search.count))
+	if (!n.asks_log && !n.n_own && (o->dns.count || o->dns_search.count))
 		cli_notice(cli, NOTICE_CLOUD_INIT,
 			   "without a fixed address a guest with netplan may ignore "
 			   "--dns and --dns-search; --network-config can set them");

@@ -22,6 +22,7 @@ struct firewall_look {
 	struct comparison *cmp;
 	struct set shared;
 	struct peer_vms peers;
+	size_t overlap_looks;
 };
 
 /* `was` is NULL for a new VM, which had no ports. */
@@ -107,7 +108,7 @@ static void compare_on(struct firewall_look *look, const struct vm_change *vm, c
 	_cleanup_vm_rules_ struct vm_rules new =
 	    vm_rules_of(after, vm->is, network_name(after, bridge));
 
-	if (!ports_compare(&old, &new, changes))
+	if (!ports_compare(&old, &new, &look->overlap_looks, changes))
 		comparison_gives_up(look->cmp, TOPIC_FIREWALL);
 	if (bridge)
 		peer_vms_compare(&look->peers,
@@ -346,14 +347,6 @@ static void compare_placed_guards(struct comparison *cmp, const struct vm *was, 
 	}
 }
 
-static bool changes_entries(const struct firewall_look *look, const struct vm *was,
-			    const struct vm *is)
-{
-	if (!was->nic_addresses || !is->nic_addresses)
-		return was->nic_addresses || is->nic_addresses;
-	return look->peers.networks_change || strcmp(was->nic_addresses, is->nic_addresses) != 0;
-}
-
 void compare_firewall(struct comparison *cmp)
 {
 	struct firewall_look look = {.cmp = cmp};
@@ -369,7 +362,7 @@ void compare_firewall(struct comparison *cmp)
 		compare_groups(&look, was, is);
 		if (was)
 			compare_guards(cmp, was, is);
-		if (was && changes_entries(&look, was, is))
+		if (was && nic_entries_change(cmp, was, is))
 			compare_placed_guards(cmp, was, is);
 	}
 	for (size_t i = 0; i < look.shared.count; i++) {

@@ -7,7 +7,8 @@
 #include "proto/message.h"
 #include "resource/state/vm_fitness.h"
 
-#define LOOKS_MAX 2000000 /* at a rule; about a second */
+#define LOOKS_MAX 2000000  /* at a rule; about a second */
+#define LOOKS_A_NETWORK 20 /* whose subnets each VM's policies hold */
 
 enum { BEFORE, AFTER };
 
@@ -81,13 +82,37 @@ static bool differ(const char *a, const char *b)
 	return strcmp(a ? a : "", b ? b : "") != 0;
 }
 
-static bool changes_nics(const struct peer_vms *all, const struct vm *was, const struct vm *is)
+bool nic_entries_change(const struct comparison *cmp, const struct vm *was, const struct vm *is)
 {
-	return differ(was->nic_addresses, is->nic_addresses) ||
+	struct nic_addresses all;
+
+	if (differ(was->nic_addresses, is->nic_addresses))
+		return true;
+	nic_addresses_read(is->nic_addresses, &all);
+	for (const struct nic_address *e = all.at; e < all.at + all.count; e++) {
+		const struct network *before = cluster_network(cmp->before, e->network),
+				     *after = cluster_network(cmp->after, e->network);
+
+		if (before && after &&
+		    nic_address_is_gateway(e, before) != nic_address_is_gateway(e, after))
+			return true;
+	}
+	return false;
+}
+
+static bool changes_nics(const struct comparison *cmp, const struct vm *was, const struct vm *is)
+{
+	return nic_entries_change(cmp, was, is) ||
 	       differ(was->firewall.guard, is->firewall.guard) ||
 	       differ(was->firewall.nics, is->firewall.nics) ||
-	       vm_definition(was) != vm_definition(is) ||
-	       (is->nic_addresses && all->networks_change);
+	       vm_definition(was) != vm_definition(is);
+}
+
+static bool is_exhausted(struct peer_vms *all)
+{
+	if (all->looks > LOOKS_MAX)
+		comparison_gives_up(all->cmp, TOPIC_FIREWALL);
+	return all->looks > LOOKS_MAX;
 }
 
 static void note_change(struct peer_vms *all, const struct vm *was, const struct vm *is)
@@ -95,11 +120,12 @@ static void note_change(struct peer_vms *all, const struct vm *was, const struct
 	const struct comparison *cmp = all->cmp;
 	_cleanup_free_ char *before = used_keys(cmp, cmp->before, was),
 			    *after = used_keys(cmp, cmp->after, is);
-	const bool of_nics = changes_nics(all, was, is);
+	const bool of_nics = changes_nics(cmp, was, is);
 	const struct peer_vm *p;
 
-	if (vm_is_replica_copy(is) || (!of_nics && !differ(before, after)))
+	if (vm_is_replica_copy(is) || (!of_nics && !differ(before, after)) || is_exhausted(all))
 		return;
+	all->looks += LOOKS_A_NETWORK * cluster_network_count(cmp->after);
 	p = add_vm(cmp, &all->changed, was, is);
 	all->addresses_change |= of_nics;
 	for (int side = BEFORE; side <= AFTER; side++)
@@ -112,8 +138,6 @@ void peer_vms_begin(struct peer_vms *all, struct comparison *cmp)
 	*all = (struct peer_vms){.cmp = cmp};
 	set_init(&all->changed, by_name);
 	set_init(&all->named, by_name);
-	all->networks_change =
-	    cluster_networks_hash(cmp->before) != cluster_networks_hash(cmp->after);
 	if (!cluster_firewall(cmp->before)->n_groups && !cluster_firewall(cmp->after)->n_groups)
 		return;
 	EACH_KEPT_VM (cmp, was, is)
@@ -320,10 +344,8 @@ static void sort_in(struct peer_vms *all, const struct filtered_nic *nic, const 
 {
 	struct kind like = {.first = p->name}, *kind;
 
-	if (all->looks > LOOKS_MAX) {
-		comparison_gives_up(all->cmp, TOPIC_FIREWALL);
+	if (is_exhausted(all))
 		return;
-	}
 	like.faces = faces_of(all, nic, p);
 	if (!like.faces)
 		return;

@@ -13,9 +13,12 @@ struct peer_vms {
 	struct comparison *cmp;
 	struct set changed, named; /* of struct peer_vm, by name */
 	struct name_list keys;	   /* of the changed ones */
-	bool networks_change, addresses_change;
+	bool addresses_change;
 	size_t looks;
 };
+
+/* Does a NIC get other addresses from the log, or another role? */
+bool nic_entries_change(const struct comparison *cmp, const struct vm *was, const struct vm *is);
 
 void peer_vms_begin(struct peer_vms *all, struct comparison *cmp);
 /* May the ports of a VM with this group change for a single VM? */

@@ -4,12 +4,19 @@
 #include <string.h>
 
 #define OVERLAP_RULES 5
-#define OVERLAPS_MAX 4000 /* about half a second */
+#define LOOKS_MAX 400000 /* at a pair of rules; about a second */
+#define LOOKS_A_COMPARISON 40
 
 /* For one class of peers, in one direction. */
 struct difference {
 	struct traffic after, opens, closes;
 };
+
+/* A project's own groups name "team/tag:app". */
+static const char *as_typed(const char *peer)
+{
+	return strchr(peer, '/') ? strchr(peer, '/') + 1 : peer;
+}
 
 struct direction {
 	const struct vm_rules *before, *after;
@@ -19,7 +26,7 @@ struct direction {
 	bool has_block;	    /* some peers get less than opens for everybody */
 	bool has_exception; /* some peers keep what all others lose, or the reverse */
 	bool lets_any_through;
-	size_t overlaps; /* that have been looked at */
+	size_t *looks; /* at overlaps, in the whole comparison */
 };
 
 static void compare_for(const struct direction *way, const struct peers *before,
@@ -73,12 +80,6 @@ static char *peers_of_rule(const struct vm_rule *r)
 	return r->rule.peer == PEER_ANY ? NULL : firewall_rule_addresses(&r->rule);
 }
 
-/* A project's own groups name "team/tag:app". */
-static const char *as_typed(const char *peer)
-{
-	return strchr(peer, '/') ? strchr(peer, '/') + 1 : peer;
-}
-
 /* Does a change for a network spare some of it for these addresses within? */
 static bool is_spared(const struct direction *way, const struct vm_rule *narrow,
 		      const struct difference *of_wide)
@@ -129,14 +130,17 @@ static void compare_named(struct direction *way, const struct vm_rule *r,
 			  struct port_changes *changes)
 {
 	_cleanup_free_ char *name = peers_of_rule(r), *who = NULL;
-	const struct peers peers = {.network = r->peer ? NULL : &r->rule,
-				    .names = {r->peer ? &name : NULL, r->peer != NULL}};
+	_cleanup_name_list_ struct name_list names = {0};
+	struct peers peers = {.network = r->peer ? NULL : &r->rule};
 	struct traffic excepted;
 	struct difference d;
 
 	if (!name || !vm_rule_concerns(r, way->outgoing) || name_list_has(&way->seen, name))
 		return;
 	name_list_add(&way->seen, name);
+	if (r->peer && !names_of_class(way->before->c, &r, 1, &names))
+		return;
+	peers.names = names;
 	compare_for(way, &peers, &peers, &d);
 	note_reach(way, &d.after);
 	excepted = way->of_all.opens;
@@ -161,10 +165,13 @@ struct members {
 	struct firewall_rule addresses;
 };
 
-/* Of the rules whose bits are set. False: their addresses exclude each other. */
-static bool members_of(const struct overlap *o, unsigned bits, struct members *ret)
+/* Of the rules whose bits are set. False: their addresses or projects exclude each other. */
+static bool members_of(const struct direction *way, const struct overlap *o, unsigned bits,
+		       struct members *ret)
 {
 	struct firewall_rule *common = &ret->addresses;
+	const struct vm_rule *named[OVERLAP_RULES];
+	size_t n_named = 0;
 
 	for (size_t i = 0; i < o->count; i++) {
 		const struct firewall_rule *r = &o->at[i]->rule;
@@ -172,7 +179,7 @@ static bool members_of(const struct overlap *o, unsigned bits, struct members *r
 		if (!(bits >> i & 1))
 			continue;
 		if (o->at[i]->peer) {
-			name_list_add(&ret->peers.names, o->at[i]->peer);
+			named[n_named++] = o->at[i];
 			continue;
 		}
 		if (!ret->peers.network)
@@ -183,19 +190,21 @@ static bool members_of(const struct overlap *o, unsigned bits, struct members *r
 		if (ip_compare(&r->last, &common->last) < 0)
 			common->last = r->last;
 	}
-	return !ret->peers.network || ip_compare(&common->first, &common->last) <= 0;
+	return (!n_named || names_of_class(way->before->c, named, n_named, &ret->peers.names)) &&
+	       (!ret->peers.network || ip_compare(&common->first, &common->last) <= 0);
 }
 
 /* "tag:app that is also tag:db within 10.0.0.0/8". The caller frees. */
-static char *text_of_members(const struct members *m)
+static char *text_of_members(const struct overlap *o, const struct members *m)
 {
 	_cleanup_free_ char *addresses =
 	    m->peers.network ? firewall_rule_addresses(m->peers.network) : NULL;
 	_cleanup_name_list_ struct name_list typed = {0};
 	struct buffer text = {0};
 
-	for (size_t i = 0; i < m->peers.names.count; i++)
-		name_list_add(&typed, as_typed(m->peers.names.at[i]));
+	for (size_t i = 0; i < o->count; i++)
+		if (o->at[i]->peer)
+			name_list_add(&typed, as_typed(o->at[i]->peer));
 	for (size_t i = 0; i < typed.count; i++)
 		buffer_join(&text, " that is also ", "%s", typed.at[i]);
 	if (addresses)
@@ -209,20 +218,20 @@ static bool compare_overlap(struct direction *way, const struct overlap *o,
 {
 	const unsigned all = (1U << o->count) - 1;
 	struct members m = {0};
-	const bool exists = members_of(o, all, &m);
+	const bool exists = members_of(way, o, all, &m);
 	_cleanup_name_list_ struct name_list names _unused_ = m.peers.names;
-	_cleanup_free_ char *who = exists ? text_of_members(&m) : NULL;
+	_cleanup_free_ char *who = exists ? text_of_members(o, &m) : NULL;
 	struct difference d, told;
 
 	if (!exists || o->count < 2)
 		return exists;
-	way->overlaps++;
+	*way->looks += LOOKS_A_COMPARISON;
 	compare_for(way, &m.peers, &m.peers, &d);
 	note_reach(way, &d.after);
 	for (unsigned bits = 0; bits < all && !is_none(&d); bits++) {
 		struct members fewer = {0};
 
-		members_of(o, bits, &fewer);
+		members_of(way, o, bits, &fewer);
 		compare_for(way, &fewer.peers, &fewer.peers, &told);
 		leave_out(&d, &told);
 		name_list_done(&fewer.peers.names);
@@ -246,11 +255,15 @@ static bool is_in_turn(const struct overlap *o, const struct vm_rule *r)
 	return r->action == RULE_ALLOW || r->action == RULE_EXCEPT;
 }
 
-static bool may_follow(const struct overlap *o, const struct vm_rule *r, bool outgoing)
+static bool may_follow(const struct direction *way, const struct overlap *o,
+		       const struct vm_rule *r)
 {
+	const bool outgoing = way->outgoing;
+
 	if (r->rule.peer == PEER_ANY || r->rule.peer == PEER_VM || !vm_rule_concerns(r, outgoing) ||
 	    !is_in_turn(o, r))
 		return false;
+	*way->looks += o->count;
 	for (size_t i = 0; i < o->count; i++)
 		if (!vm_rules_meet(o->at[i], r, outgoing))
 			return false;
@@ -279,12 +292,12 @@ static void compare_overlaps(struct direction *way, struct port_changes *changes
 	for (size_t i = 0; i < way->before->count; i++)
 		if (!is_among(way->after, &way->before->at[i]))
 			rules[count++] = &way->before->at[i];
-	while ((o.count || next[0] < count) && way->overlaps <= OVERLAPS_MAX) {
+	while ((o.count || next[0] < count) && *way->looks <= LOOKS_MAX) {
 		const struct vm_rule *r = rules[next[o.count]++];
 
 		if (!r) {
 			o.count--;
-		} else if (may_follow(&o, r, way->outgoing)) {
+		} else if (may_follow(way, &o, r)) {
 			o.at[o.count++] = r;
 			next[o.count] = 0;
 			o.count -= !compare_overlap(way, &o, changes);
@@ -315,18 +328,15 @@ static void compare_direction(struct direction *way, struct port_changes *change
 	name_list_done(&way->seen);
 }
 
-bool ports_compare(const struct vm_rules *before, const struct vm_rules *after,
+bool ports_compare(const struct vm_rules *before, const struct vm_rules *after, size_t *looks,
 		   struct port_changes *ret)
 {
-	bool whole = true;
-
-	for (int outgoing = 0; outgoing < 2 && !vm_rules_equal(before, after); outgoing++) {
-		struct direction way = {.before = before, .after = after, .outgoing = outgoing};
-
-		compare_direction(&way, ret);
-		whole &= way.overlaps <= OVERLAPS_MAX;
-	}
-	return whole;
+	if (vm_rules_equal(before, after))
+		return true;
+	for (int outgoing = 0; outgoing < 2; outgoing++)
+		compare_direction(&(struct direction){before, after, outgoing, .looks = looks},
+				  ret);
+	return *looks <= LOOKS_MAX;
 }
 
 void ports_compare_peer(const struct vm_rules *const rules[2], const struct peer_change *faces,

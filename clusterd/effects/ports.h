@@ -19,9 +19,9 @@ struct port_changes {
 
 /*
  * For everybody, for each network, tag, project and group that a rule names, and for those who are in several of them.
- * False: there are too many of the latter.
+ * False: there are too many of the latter. `looks` counts them over all calls.
  */
-bool ports_compare(const struct vm_rules *before, const struct vm_rules *after,
+bool ports_compare(const struct vm_rules *before, const struct vm_rules *after, size_t *looks,
 		   struct port_changes *ret);
 /* The `matches` (reach.h) of one NIC with one address, before and after. */
 struct peer_change {

@@ -189,7 +189,7 @@ static void add_rules(struct vm_rules *rules, const struct firewall_group *g)
 struct vm_rules vm_rules_of(const struct cluster *c, const struct vm *vm, const char *network)
 {
 	_cleanup_name_list_ struct name_list groups = firewall_groups_of(c, vm);
-	struct vm_rules rules = {0};
+	struct vm_rules rules = {.c = c};
 
 	for (size_t i = 0; i < groups.count; i++) {
 		const struct firewall_group *g = cluster_firewall_group(c, groups.at[i]);
@@ -254,6 +254,47 @@ bool rule_has_addresses_of(const struct firewall_rule *wide, const struct firewa
 {
 	return ip_is_within(&narrow->first, &wide->first, &wide->last) &&
 	       ip_is_within(&narrow->last, &wide->first, &wide->last);
+}
+
+/* Takes `project`, which may be NULL. */
+static void add_project(struct name_list *projects, char *project)
+{
+	if (project)
+		name_list_add(projects, project);
+	free(project);
+}
+
+bool names_of_class(const struct cluster *c, const struct vm_rule *const *rules, size_t count,
+		    struct name_list *ret)
+{
+	_cleanup_name_list_ struct name_list tags = {0}, projects = {0}, named = {0}, groups = {0};
+	_cleanup_free_ char *tag_text = NULL, *named_text = NULL;
+	struct vm member;
+
+	for (size_t i = 0; i < count; i++) {
+		const struct firewall_rule *r = &rules[i]->rule;
+
+		if (rules[i]->peer)
+			add_project(&projects, firewall_group_project(rules[i]->group->name));
+		if (r->peer == PEER_GROUP)
+			add_project(&projects, firewall_group_project(r->name));
+		if (rules[i]->peer && r->peer != PEER_VM)
+			name_list_add(r->peer == PEER_TAG     ? &tags
+				      : r->peer == PEER_GROUP ? &named
+							      : &projects,
+				      r->name);
+	}
+	tag_text = name_list_text(&tags);
+	named_text = name_list_text(&named);
+	member = (struct vm){.tags = tag_text,
+			     .project = projects.count ? projects.at[0] : NULL,
+			     .firewall.groups = named_text};
+	groups = firewall_groups_of(c, &member);
+	*ret = firewall_keys_of(&member, &groups);
+	for (size_t i = 0; i < count; i++)
+		if (rules[i]->peer)
+			name_list_add(ret, rules[i]->peer);
+	return projects.count < 2;
 }
 
 static bool matches(const struct vm_rules *rules, const struct vm_rule *r,

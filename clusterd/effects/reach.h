@@ -36,6 +36,7 @@ struct vm_rules {
 		bool of_project;
 	} *at;
 	size_t count;
+	const struct cluster *c;
 	bool closes[2][2]; /* by side (the administrators, its project) and direction (in, out) */
 	bool closed;	   /* it lacks a group */
 };
@@ -57,6 +58,13 @@ struct peers {
 	struct name_list names;		     /* they are members of these */
 	const char *matches; /* of one known peer, in place of those: 'y' or 'n' for each rule */
 };
+
+/*
+ * All names of a VM that these rules name: its tags bring groups with them, and a project's rule that project.
+ * False: no VM can be in all of them. Rules with addresses add nothing.
+ */
+bool names_of_class(const struct cluster *c, const struct vm_rule *const *rules, size_t count,
+		    struct name_list *ret);
 
 void reach_of(const struct vm_rules *rules, bool outgoing, const struct peers *peers,
 	      struct traffic *ret);

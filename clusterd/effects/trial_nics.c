@@ -59,7 +59,8 @@ struct vm_nics trial_nics_of(const Hv__ForecastTrial *q, const struct vm *vm)
 	const size_t at = LOWER_BOUND(i, q->n_nics, strcmp(q->nics[i]->uuid, vm->uuid) < 0);
 	struct vm_nics nics = {0};
 
-	if (!vm->xml->missing) /* a tried command has brought it */
+	if (!vm->xml->missing &&
+	    !(vm->changes && vm->changes->missing)) /* a tried command has brought it */
 		return nics_in_definition(vm);
 	if (at == q->n_nics || strcmp(q->nics[at]->uuid, vm->uuid) != 0)
 		return nics;

@@ -95,8 +95,8 @@ static void add_to_keys(struct set *peers, const struct cluster *c, const struct
 }
 
 /*
- * Such a NIC passes for no VM of another network, whatever address it sends from. Nothing leads off a private network
- * but a VM with a second one, and an owner's VM routes only where its guard is lifted.
+ * A NIC that cannot be a router passes for no VM of another network, whatever address it sends from. Nothing leads off
+ * a private network but a VM with a second one, and an owner's VM routes only where its guard is lifted.
  */
 static bool carries_only_its_own(const struct vm *vm, const struct vm_facts *facts,
 				 const struct nic_facts *n)

@@ -143,20 +143,22 @@ static bool of_project(const void *user, void *item)
 	return rights_know_project(v->rights, cluster_project(v->c, text_of(item, "name")));
 }
 
+/* `text` is a rule, or ends with one. */
 static void hide_vm(const struct view *v, char **text)
 {
-	const char *at = strstr(*text, "=vm:");
-	const char *name = at ? at + strlen("=vm:") : "";
-	_cleanup_free_ char *vm = hv_xstrndup(name, strcspn(name, ", @")), *shown = NULL;
-	const char *comment = strstr(*text, "comment="), *rest = name + strlen(vm);
-	_cleanup_free_ char *network =
-	    *rest == '@' ? hv_xstrndup(rest + 1, strcspn(rest + 1, ", ")) : NULL;
+	const char *at = strstr(*text, "=vm:"), *comment = strstr(*text, "comment=");
+	_cleanup_free_ char *peer = NULL, *shown = NULL;
+	char *network;
 
-	if (!at || (comment && comment < at) ||
-	    (rights_know_vm(v->rights, cluster_vm_by_name(v->c, vm)) &&
-	     (!network || sight_has_network(v, network))))
+	if (!at || (comment && comment < at))
 		return;
-	shown = hv_xasprintf("%.*s...", (int)(name - *text), *text);
+	at += strlen("=vm:");
+	network = peer = hv_xstrndup(at, strcspn(at, ", "));
+	strsep(&network, "@");
+	if (rights_know_vm(v->rights, cluster_vm_by_name(v->c, peer)) &&
+	    (!network || sight_has_network(v, network)))
+		return;
+	shown = hv_xasprintf("%.*s...", (int)(at - *text), *text);
 	message_set(text, shown);
 }
 

@@ -6,6 +6,7 @@
 #include "hypervisor/definition/given_addresses.h"
 #include "proto/granted.h"
 #include "proto/message.h"
+#include "proto/seed.h"
 #include "resource/controller/task/trash.h"
 
 struct nic_settings nic_settings_take(Hv__VmChange *change)
@@ -113,14 +114,30 @@ static bool changes_address(const Hv__AddressChoice *choice, const struct nic_ad
 		      : choice->n_choices;
 }
 
+/* `ip` is an address, or SEED_AUTO. */
+static void note_in(char **xml, const char *mac, const char *ip)
+{
+	_cleanup_doc_ xmlDocPtr doc = tree_read(*xml);
+
+	given_addresses_add(doc, mac, ip, "");
+	free(*xml);
+	*xml = tree_text(xmlDocGetRootElement(doc));
+}
+
+static bool is_seeded_by_log(const char *xml, const struct vm_nic *nic)
+{
+	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
+
+	return *nic->mac && given_address_is_auto(doc, nic->mac);
+}
+
 /* The seed keeps its address, so that stays taken, as one of `--ip` does. */
 static enum hv_rc keep_seeded(struct wishing *w, const struct vm_nic *nic,
 			      const struct ip_address *former, Hv__VmChange *change)
 {
-	_cleanup_doc_ xmlDocPtr doc = tree_read(change->xml);
 	struct ip_address noted;
 
-	if (!given_address_is_auto(doc, nic->mac))
+	if (!is_seeded_by_log(change->xml, nic))
 		return HV_OK;
 	if (w->by_owner) {
 		command_plan_text(
@@ -133,13 +150,11 @@ static enum hv_rc keep_seeded(struct wishing *w, const struct vm_nic *nic,
 	for (size_t i = 0; i < nic->given.count; i++)
 		if (ip_read(nic->given.at[i], &noted) && noted.family == former->family)
 			return HV_OK;
-	given_addresses_add(doc, nic->mac, ip_text(former).text, "");
-	free(change->xml);
-	change->xml = tree_text(xmlDocGetRootElement(doc));
+	note_in(&change->xml, nic->mac, ip_text(former).text);
 	return HV_OK;
 }
 
-/* For the latest wish, about a NIC that the VM has. Its definition may stay the same, so the note tells the change. */
+/* For the latest wish, about a NIC that the VM has. Its definition may stay the same, so the task's text tells the change. */
 static enum hv_rc follow_change(struct wishing *w, const struct vm_nic *nic, Hv__VmChange *change)
 {
 	const Hv__NicWish *wish = w->wishes->nics[w->wishes->n_nics - 1];
@@ -161,7 +176,7 @@ static enum hv_rc follow_change(struct wishing *w, const struct vm_nic *nic, Hv_
 	    (moves || (wish->sets_serves && wish->serves != (had ? had->serves : 0))))
 		message_set(&change->note,
 			    moves ? "its address is changed" : "what it serves is changed");
-	if (moves && gives_address(wish))
+	if (moves && gives_address(wish) && (had || w->vm->node))
 		command_plan_warn(w->plan,
 				  hv_xasprintf("a guarded guest is cut off until it uses the new "
 					       "address. With DHCP that takes "
@@ -218,6 +233,8 @@ enum hv_rc prepare_addresses_of_change(const struct cluster *c, Hv__VmTask *task
 			warn_of_untold_guest(&w);
 		if (rc == HV_OK && !ask.is_seeded && vm_nics_find(w.present_nics, nic->mac))
 			rc = follow_change(&w, nic, change);
+		if (rc == HV_OK && ask.is_seeded && ask.any)
+			note_in(&change->xml, nic->mac, SEED_AUTO);
 	}
 	keep_present(&w, &planned);
 	return finish(&w, rc, sets_seed && vm->nic_addresses, &task->nic_wishes);
@@ -249,6 +266,34 @@ static bool makes_seed(const Hv__VmFiles *files)
 	return false;
 }
 
+/* `add` is NULL for a restore in place, and `files` for `vm add`. */
+static enum hv_rc wish_for_new_nic(struct wishing *w, Hv__VmAdd *add, const Hv__VmFiles *files,
+				   const struct vm_nic *nic, uint32_t number)
+{
+	const bool has_default_seed = makes_seed(files) && !*files->network_config;
+	const struct network *net = cluster_network_on(w->c, nic->bridge);
+	struct nic_ask ask = {0};
+	enum hv_rc rc;
+
+	nic_ask_of_seed(files ? files->network_config : "", nic->mac, &ask);
+	ask.none = add && !files && !w->returns && net && net->subnets.n_of && !nic->given.count &&
+		   is_seeded_by_log(add->xml, nic);
+	if (ask.none)
+		command_plan_warn(w->plan, hv_xasprintf("cloud-init sets an address on network %s "
+							"that the cluster does not know: give it "
+							"with 'hvcluster nic set %s %u ip=ADDRESS'",
+							net->name, w->name, number));
+	rc = wish_for_nic(w, nic, number, &ask);
+	if (rc != HV_OK)
+		return rc;
+	if (add && !w->returns && (ask.any || has_default_seed) &&
+	    gives_address(w->wishes->nics[w->wishes->n_nics - 1]))
+		note_in(&add->xml, nic->mac, SEED_AUTO);
+	else if (!ask.is_seeded && !has_default_seed)
+		warn_of_untold_guest(w);
+	return HV_OK;
+}
+
 enum hv_rc prepare_addresses_of_vm(const struct cluster *c, Hv__Command *cmd,
 				   struct command_plan *plan)
 {
@@ -276,14 +321,8 @@ enum hv_rc prepare_addresses_of_vm(const struct cluster *c, Hv__Command *cmd,
 		return HV_OK;
 	begin(&w);
 	read_former(add, files, &w.former);
-	for (size_t i = 0; rc == HV_OK && i < planned.count; i++) {
-		struct nic_ask ask = {0};
-
-		nic_ask_of_seed(files ? files->network_config : "", planned.at[i].mac, &ask);
-		rc = wish_for_nic(&w, &planned.at[i], (uint32_t)i + 1, &ask);
-		if (rc == HV_OK && !ask.is_seeded && (!makes_seed(files) || *files->network_config))
-			warn_of_untold_guest(&w);
-	}
+	for (size_t i = 0; rc == HV_OK && i < planned.count; i++)
+		rc = wish_for_new_nic(&w, add, files, &planned.at[i], (uint32_t)i + 1);
 	keep_present(&w, &planned);
 	return finish(&w, rc, false, task ? &task->nic_wishes : &add->nic_wishes);
 }

@@ -33,7 +33,8 @@ export function subnetFields(values, isPrivate, now) {
                 listField("domain", "Domain", now ? [now.domain] : [], "NETWORK.internal", "Guests find each other as VM.DOMAIN.")),
             checkField("dhcp", "Answer DHCP and the guests' names", { checked: now ? now.dhcp === "on" : isPrivate }),
             values.dhcp && [
-                listField("dhcp-address", "Address of the DHCP server", now?.dhcp_addresses, "The subnet's last one"),
+                listField("dhcp-address", "Address of the DHCP server", now?.dhcp_addresses,
+                    isPrivate ? "The subnet's last one" : "The range's last one"),
                 mayForward() && checkField("forward-dns", "Forward other names through the hosts",
                     { checked: now?.forward_dns === "on", help: "A guest can send data out through such questions." }),
             ],

@@ -5,8 +5,8 @@
  *   <address mac='52:0a:1b:2c:3d:4e' ip='192.0.2.10' gateway='192.0.2.1'/>
  *
  * The note finds a VM without a guest agent by its address. An entry counts while the VM has an
- * interface with that MAC address, so a copy does not inherit it. For `--ip auto` it has auto='yes' in place of the
- * address, which the log gives later.
+ * interface with that MAC address, so a copy does not inherit it. Where the log gives the address that cloud-init
+ * sets, the entry has auto='yes' in place of it.
  */
 #ifndef HV_HYPERVISOR_DEFINITION_GIVEN_ADDRESSES_H
 #define HV_HYPERVISOR_DEFINITION_GIVEN_ADDRESSES_H

@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 
 #define LEASE_TIME "1h"
-/* dnsmasq binds such a lease to the client's DUID, which firmware, an installer and the system each choose anew. */
+/* dnsmasq binds a DHCPv6 lease to the client's DUID, which firmware, an installer and the system each choose anew. */
 #define LEASE_TIME_6 "10m"
 #define LABEL_LETTERS "abcdefghijklmnopqrstuvwxyz0123456789-"
 /* A guest that renews after a failover is not known yet, so the server must be authoritative. */

@@ -224,8 +224,12 @@ const struct firewall_group *firewall_naming_network(const struct cluster *c, co
 	for (size_t i = 0; i < c->firewall.uses.count; i++) {
 		const struct firewall_use *use = c->firewall.uses.items[i];
 		const char *at = strchr(use->key, '@');
+		_cleanup_free_ char *project = firewall_group_project(use->group->name);
 
-		if (at && strcmp(at + 1, network) == 0)
+		/* An owner can write any name there. */
+		if (at && strcmp(at + 1, network) == 0 &&
+		    (!project ||
+		     project_may_use(cluster_project(c, project), cluster_network(c, network))))
 			return use->group;
 	}
 	return NULL;

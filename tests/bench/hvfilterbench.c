@@ -7,10 +7,12 @@
  */
 #include "tests/integration/firewall_wire.h"
 
+#include "base/clock.h"
 #include "base/file.h"
 
 #include <poll.h>
 #include <sched.h>
+#include <string.h>
 #include <time.h>
 
 #define ROUNDS 9

@@ -140,17 +140,17 @@ def test_no_address_is_given_twice(site):
     assert site.ips("copy") == ["10.9.0.17"] and "10.9.0.17/24" in seed(site.lab, "copy", "network-config")
     site.run("vm remove vm1 --delete-disks --yes --wait", "vm remove vm2 --delete-disks --purge --yes --wait", "trash restore vm1 --wait")
     assert site.ips("vm1") == [given["vm1"]]
-    site.run(f"nic set vm3 1 ip={given['vm2']}")
+    site.run(f"nic set vm3 1 ip={given['vm2']}", "vm cloud-init set vm3 --ip auto")
     assert "cannot keep" in site.run("vm restore vm2 --target nas --wait")
     site.run("nic add vm3 lan")
     assert "no free address" in site.refusal("nic add vm3 lan")
-    site.run("nic remove vm3 2", "nic add old lan", "nic set old 1 ip=auto", "vm cloud-init set vm3 --ip auto")
+    site.run("nic remove vm3 2", "nic add old lan", "nic set old 1 ip=auto")
     assert f"{given['vm2']}/24" in seed(site.lab, "vm3", "network-config")
     everybody = [ip for vm in ("old", "copy", *given) for ip in site.ips(vm)]
     assert len(set(everybody)) == len(everybody) == 7 and "10.9.0.11" in site.ips("old")
     (site.lab.shared / "saved.yaml").write_text(site.cluster.run("export").stdout)
     assert not site.cluster.json("apply", "/srv/vms/saved.yaml", "--exact")["steps"]
-    site.run("network set lan --dhcp on --forward-dns on --dns none", "apply /srv/vms/saved.yaml --exact")
+    site.run("network set lan --dhcp on --dhcp-address 10.9.0.254 --forward-dns on --dns none", "apply /srv/vms/saved.yaml --exact")
     assert site.cluster.run("export").stdout == (site.lab.shared / "saved.yaml").read_text()
 
 
@@ -169,7 +169,7 @@ def test_an_address_comes_back_with_its_guest(site):
 @pytest.mark.hosts(1)
 def test_a_nic_whose_address_changes(site):
     site.run("network add back --private --subnet 10.0.7.0/29 --gateway 10.0.7.1 --range 10.0.7.2-10.0.7.3",
-             f"vm create seeded {TINY} --stopped --net back --ip auto")
+             f"vm create seeded {TINY} --stopped --net back --ssh-key '{KEY}'")
     web = site.guest("web", "--net back")
     site.run("vm set web guard=on")
     assert web.lease()[0] == "10.0.7.3/29"
@@ -213,6 +213,14 @@ def test_a_projects_network_and_its_addresses_come_back(site):
     remove_all()
     site.run("apply /srv/vms/saved.yaml --yes")
     assert nics() == before and not site.cluster.json("apply", "/srv/vms/saved.yaml", "--exact")["steps"]
+    assert "10.0.7.2" not in site.run("vm show router --xml"), "it has had no other address meanwhile"
+
+    for ip in "10.0.7.77/24", "auto, 10.0.7.77":
+        (site.lab.shared / "own.yaml").write_text(f"vms:\n  db: {{nics: [{{ip: [{ip}]}}]}}\n  router: {{nics: [{{serves: [router]}}]}}\n")
+        assert not site.cluster.json("apply", "/srv/vms/own.yaml")["steps"]
+    (site.lab.shared / "own.yaml").write_text("vms:\n  copy: {template: db, nics: [{ip: [10.0.7.9]}]}\n")
+    assert "would not learn" in site.refusal("apply /srv/vms/own.yaml")
+    site.run("project add blue --storage new", "firewall add blue:any --allow ssh,from=vm:db@lan", "network remove lan --force")
 
 
 @pytest.mark.hosts(1)
@@ -233,7 +241,7 @@ def test_a_guarded_guest_passes_for_no_other_vm(site):
     assert not forger.connects("10.9.0.2", 22)
 
 
-@pytest.mark.hosts(2)
+@pytest.mark.hosts(3)
 def test_wait_names_a_host_that_lacks_the_rules(site):
     web = site.guest("web", "--net lan", "host2").serve(22)
     desk = machine(site.lab, "10.9.0.1/24")
@@ -247,6 +255,9 @@ def test_wait_names_a_host_that_lacks_the_rules(site):
         assert desk.connects("10.9.0.2", 22)
     site.lab.signal("host2", "join-server", "STOP")
     assert "stored, but host2 may still have the former rules" in site.refusal("firewall set web --allow ping --wait")
+    site.lab.off("host2")
+    site.cluster.wait_node("host2", "offline")
+    assert "host2 gets the rules when it is back" in site.run("firewall set web --allow gre --wait")
 
 
 @pytest.mark.telling

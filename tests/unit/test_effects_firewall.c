@@ -132,6 +132,14 @@ Test(ports, a_ban_is_told_where_it_meets_an_allow_for_other_peers)
 			 "VM db1 becomes closed: tcp/22 from tag:app that is also tag:bad\n");
 }
 
+Test(ports, no_vm_is_in_two_projects)
+{
+	must(firewall("add db vm=db1 allow=tcp/22,from=project:blue allow=tcp/80,from=tag:app"));
+	must(firewall("add red:db vm=db1"));
+	cr_expect_str_eq(try_group("set red:db allow=tcp,from=project:red"),
+			 "VM db1 becomes OPEN: tcp/80 from project:red that is also tag:app\n");
+}
+
 Test(ports, a_named_vm_is_judged_with_all_that_it_is)
 {
 	must(firewall("add db vm=db1 allow=tcp/22,from=tag:app"));
