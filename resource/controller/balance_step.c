@@ -139,6 +139,7 @@ static void begin_move(struct cluster *c, const Hv__BalanceMove *move)
 		if (!req)
 			return;
 		req->parent = c->balance_op;
+		op_touch(c, req);
 		m->migrate_attempts = 0;
 		begin_rest(c, m);
 		vm_reason(c, m, WHY(BALANCE, .text = reason));

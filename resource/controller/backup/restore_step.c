@@ -98,6 +98,7 @@ static void begin(struct cluster *c, struct operation *op, struct restore_item *
 		it->op = a.op;
 		it->retry_us = it->waits = 0;
 		op_get(c, a.op)->parent = op->id;
+		op_touch(c, op_get(c, a.op)); /* a start may have been asked for already */
 	} else {
 		refuse(c, op, it, a.rc, a.text, false);
 	}
