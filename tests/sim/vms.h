@@ -298,8 +298,8 @@ void vms_quota_after(struct mind *m, const Hv__Event *ev, const struct quota_use
 
 /* ---- vms_addresses.c */
 void vms_addresses_check(struct sim *s, const struct cluster *c);
-/* For a command that adds a VM; may be NULL. The caller frees. */
-Hv__NicWishes *vms_addresses_wish(struct sim *s, const struct cluster *c);
+/* A copy that asks for an address; NULL: the command needs none. The caller frees. */
+Hv__Command *vms_addresses_add(struct sim *s, const struct cluster *c, const Hv__Command *cmd);
 
 /* ---- vms_firewall.c */
 void vms_firewall_ask(struct sim *s);

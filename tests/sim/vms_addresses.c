@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Subnets and NICs' addresses (option --firewall). Each command that adds a VM asks for one of a few addresses,
- * chosen blindly, as by a host that knows nothing of the other commands.
+ * Subnets and NICs' addresses (option --firewall). Each command that adds, clones or restores a VM asks for one of a few
+ * addresses, chosen blindly, as by a host that knows nothing of the other commands. The trash has no other way.
  *
  * N1: no address of a network is in two entries. The check reads the attributes' texts by itself.
  */
@@ -37,20 +37,12 @@ void vms_addresses_check(struct sim *s, const struct cluster *c)
 	}
 }
 
-Hv__NicWishes *vms_addresses_wish(struct sim *s, const struct cluster *c)
+static Hv__NicWishes *wish(struct prng *r, const struct cluster *c)
 {
-	const struct network *net = s->options->firewall ? cluster_network(c, NETWORK) : NULL;
-	Hv__NicWishes *wishes;
-	Hv__AddressChoice *choice;
-	Hv__NicWish *nic;
-	struct prng *r;
+	Hv__NicWishes *wishes = MESSAGE_NEW(nic_wishes);
+	Hv__AddressChoice *choice = MESSAGE_NEW(address_choice);
+	Hv__NicWish *nic = MESSAGE_NEW(nic_wish);
 
-	if (!net || !net->subnets.n_of)
-		return NULL;
-	r = sim_stream(s, STREAM_FIREWALL);
-	wishes = MESSAGE_NEW(nic_wishes);
-	nic = MESSAGE_NEW(nic_wish);
-	choice = MESSAGE_NEW(address_choice);
 	nic->mac = hv_xasprintf("52:54:00:00:00:0%d", (int)prng_range(r, 1, 2));
 	nic->network = hv_xstrdup(NETWORK);
 	nic->number = 1;
@@ -65,4 +57,35 @@ Hv__NicWishes *vms_addresses_wish(struct sim *s, const struct cluster *c)
 				 cluster_vm_at(c, prng_range(r, 0, cluster_vm_count(c) - 1))->uuid,
 				 nic->mac));
 	return wishes;
+}
+
+/* As from a saved configuration: the address may be another VM's by now. */
+static void bring_former(struct prng *r, Hv__VmAdd *add)
+{
+	Hv__KeyValue *former = MESSAGE_NEW(key_value);
+
+	former->key = hv_xstrdup("nic_addresses");
+	former->value =
+	    hv_xasprintf("52:54:00:00:00:01 on=" NETWORK " ip=10.0.0.%d", (int)prng_range(r, 1, 4));
+	MESSAGE_APPEND(add, attributes, former);
+}
+
+Hv__Command *vms_addresses_add(struct sim *s, const struct cluster *c, const Hv__Command *cmd)
+{
+	const struct network *net = s->options->firewall ? cluster_network(c, NETWORK) : NULL;
+	const bool adds = cmd->body_case == HV__COMMAND__BODY_VM_ADD;
+	const Hv__VmTask *task = cmd->body_case == HV__COMMAND__BODY_VM_TASK ? cmd->vm_task : NULL;
+	Hv__Command *with;
+	struct prng *r;
+
+	if (!net || !net->subnets.n_of ||
+	    !(adds || (task && (task->create || strcmp(task->kind, "replace") == 0))))
+		return NULL;
+	r = sim_stream(s, STREAM_FIREWALL);
+	with = message_copy(&cmd->base);
+	if (adds && prng_chance(r, 300))
+		bring_former(r, with->vm_add);
+	else
+		*(adds ? &with->vm_add->nic_wishes : &with->vm_task->nic_wishes) = wish(r, c);
+	return with;
 }

@@ -4,6 +4,7 @@
  * answered is remembered.
  */
 #include "fence/fence_plan.h"
+#include "proto/message.h"
 #include "resource/state/cluster_priv.h"
 #include "tests/sim/scenario.h"
 #include "tests/sim/vms_admin.h"
@@ -51,12 +52,13 @@ static uint64_t request_new(struct vms_world *w, int added_vm)
 	return w->n_requests;
 }
 
-static bool ask(struct sim *s, struct host *h, Hv__Command *cmd, hv_node_id confirmed)
+bool admin_ask(struct sim *s, struct host *h, Hv__Command *cmd, hv_node_id confirmed)
 {
 	struct vms_world *w = vms_of(s);
 	Hv__Event ev = HV__EVENT__INIT, probe;
 	const char *why = "";
 	bool add = cmd->body_case == HV__COMMAND__BODY_VM_ADD;
+	_cleanup_message_ Hv__Command *with_addresses = NULL;
 	int added = -1;
 
 	if ((s->options->snapshots || s->options->local) &&
@@ -82,28 +84,13 @@ static bool ask(struct sim *s, struct host *h, Hv__Command *cmd, hv_node_id conf
 	if (added >= 0 && strcmp(w->name[added], cmd->vm_add->name) != 0)
 		added = -1;
 	cmd->request = request_new(w, added);
+	with_addresses = vms_addresses_add(s, h->proc.mind->c, cmd);
+	ev.command = with_addresses ? with_addresses : cmd;
 	w->commands++;
 	if (!mind_propose(h->proc.mind, &ev, confirmed ? RL_FENCE : RL_COMMAND, confirmed))
 		return false;
 	mind_wake(h->proc.mind);
 	return true;
-}
-
-bool admin_ask(struct sim *s, struct host *h, Hv__Command *cmd, hv_node_id confirmed)
-{
-	Hv__NicWishes **field =
-	    cmd->body_case == HV__COMMAND__BODY_VM_ADD ? &cmd->vm_add->nic_wishes
-	    : cmd->body_case == HV__COMMAND__BODY_VM_TASK && cmd->vm_task->create
-		? &cmd->vm_task->nic_wishes
-		: NULL;
-	bool is_asked;
-
-	if (field)
-		*field = vms_addresses_wish(s, h->proc.mind->c);
-	is_asked = ask(s, h, cmd, confirmed);
-	if (field && *field)
-		hv__nic_wishes__free_unpacked(steal_ptr(*field), NULL);
-	return is_asked;
 }
 
 void admin_command_at(struct sim *s, struct host *h, Hv__Command *cmd)
