@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/effects/ports.h"
 
+#include "resource/state/network.h"
+
 #include <string.h>
 
 #define OVERLAP_RULES 5
@@ -212,32 +214,73 @@ static char *text_of_members(const struct overlap *o, const struct members *m)
 	return text.data;
 }
 
+/* `routed`: from a project's own network, whose addresses the administrators' rules do not know (peers.c). */
+static void compare_members(const struct direction *way, const struct overlap *o, unsigned bits,
+			    bool routed, struct difference *ret)
+{
+	struct members m = {0};
+	struct name_list *names = &m.peers.names;
+
+	members_of(way, o, bits, &m);
+	for (size_t i = names->count; routed && i-- > 0;)
+		if (!strchr(names->at[i], '/'))
+			name_list_remove(names, names->at[i]);
+	compare_for(way, &m.peers, &m.peers, ret);
+	name_list_done(names);
+}
+
+/* Leaves out what the lines about fewer of the rules tell. */
+static void add_overlap(struct direction *way, const struct overlap *o, bool routed,
+			const char *who, struct port_changes *changes)
+{
+	const unsigned all = (1U << o->count) - 1;
+	struct difference d, told;
+
+	*way->looks += LOOKS_A_COMPARISON;
+	compare_members(way, o, all, routed, &d);
+	note_reach(way, &d.after);
+	for (unsigned bits = 0; bits < all + routed && !is_none(&d); bits++) {
+		compare_members(way, o, bits, false, &told);
+		leave_out(&d, &told);
+		if (routed && bits < all)
+			compare_members(way, o, bits, true, &told);
+		leave_out(&d, &told);
+	}
+	add_both(changes, &d, way->outgoing, who);
+}
+
+static bool may_be_routed(const struct cluster *c, const struct overlap *o)
+{
+	bool has_subnet = false;
+
+	for (size_t i = 0; i < o->count; i++) {
+		if (o->at[i]->peer && !o->at[i]->of_project)
+			return false;
+		for (size_t k = 0; o->at[i]->peer && k < cluster_network_count(c); k++) {
+			const struct network *net = cluster_network_at(c, k);
+
+			has_subnet |= net->subnets.n_of && net->project &&
+				      firewall_belongs_to(o->at[i]->group->name, net->project);
+		}
+	}
+	return has_subnet;
+}
+
 /* False: nobody is in all of them. */
 static bool compare_overlap(struct direction *way, const struct overlap *o,
 			    struct port_changes *changes)
 {
-	const unsigned all = (1U << o->count) - 1;
 	struct members m = {0};
-	const bool exists = members_of(way, o, all, &m);
-	_cleanup_name_list_ struct name_list names _unused_ = m.peers.names;
-	_cleanup_free_ char *who = exists ? text_of_members(o, &m) : NULL;
-	struct difference d, told;
+	const bool exists = members_of(way, o, (1U << o->count) - 1, &m);
+	_cleanup_free_ char *who = text_of_members(o, &m),
+			    *routed = hv_xasprintf("%s behind a router", who);
 
-	if (!exists || o->count < 2)
-		return exists;
-	*way->looks += LOOKS_A_COMPARISON;
-	compare_for(way, &m.peers, &m.peers, &d);
-	note_reach(way, &d.after);
-	for (unsigned bits = 0; bits < all && !is_none(&d); bits++) {
-		struct members fewer = {0};
-
-		members_of(way, o, bits, &fewer);
-		compare_for(way, &fewer.peers, &fewer.peers, &told);
-		leave_out(&d, &told);
-		name_list_done(&fewer.peers.names);
-	}
-	add_both(changes, &d, way->outgoing, who);
-	return true;
+	name_list_done(&m.peers.names);
+	if (exists && o->count > 1)
+		add_overlap(way, o, false, who, changes);
+	if (exists && may_be_routed(way->before->c, o))
+		add_overlap(way, o, true, routed, changes);
+	return exists;
 }
 
 /* In an overlap come one ban, the exceptions of two groups, an allow of the administrators, and one of the project. */

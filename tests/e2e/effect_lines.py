@@ -36,6 +36,7 @@ class Line:
         self.text, self.vms, self.network = effect["text"], effect["vms"], effect["object"]
         self.opens = effect["kind"] == "port-opens"
         self.ports, way, self.who = re.fullmatch(r"(.*?) (from|to) (.*)", effect["detail"]).groups()
+        self.who, self.is_routed = self.who.removesuffix(" behind a router"), self.who.endswith(" behind a router")
         self.outgoing = way == "to"
         # Such an opening is told with the ports that were open before.
         self.is_wide = self.opens and bool(re.search(r"all |\d-65535|/1-", self.ports))

@@ -34,8 +34,8 @@ MEMBERS = ("--tag app", "--vm r2,a1,b1", "--tag db", "--vm r1", "--vm b2")
 RANGES = ("10.0.0.0/8", "10.0.7.0/24", "10.0.7.8-10.0.7.11", "10.9.0.0/24", "10.9.0.12-10.9.0.41", "10.9.0.40-10.9.0.99", "192.0.2.0/24")
 # One in each piece into which the ranges cut the addresses.
 STRANGERS = ("10.5.5.5", "10.0.7.200", "10.0.7.9", "10.9.0.200", "10.9.0.39", "10.9.0.41", "10.9.0.90", "192.0.2.7", "203.0.113.7")
-SERVICES = ("tcp/22", "tcp/80", "udp/53", "ping", "gre")
-RULE_SERVICES = ("any", "any", "ssh", "tcp/22", "tcp/22,80", "tcp/80", "udp/53", "ping", "gre")
+SERVICES = ("tcp/22", "tcp/80", "udp/5000", "ping", "gre")
+RULE_SERVICES = ("any", "any", "ssh", "tcp/22", "tcp/22,80", "tcp/80", "udp/5000-5999", "ping", "gre")
 CLIENT_PORTS = range(36000, 65000)
 OF_CLIENT_PORTS = f"tcp+udp/{CLIENT_PORTS[0]}-{CLIENT_PORTS[-1]}"
 COMMANDS_A_CLUSTER, QUESTIONS_A_CLUSTER = 3, 8
@@ -66,7 +66,7 @@ class State:
 class World:
     def __init__(self, site, vms):
         self.site, self.cluster, self.nics, self.shown = site, site.cluster, [], {}
-        self.ports = itertools.cycle(CLIENT_PORTS)  # a UDP flow outlives a change, so each probe has its own
+        self.ports, self.udp = self.new_ports(), SERVICES[2]
         for name, (project, networks) in vms.items():
             site.run(self.create_line(name, project, networks), f"vm start {name} host1 --wait")
             guest = Guest(site.lab, name)
@@ -76,6 +76,15 @@ class World:
                 self.nics.append(Nic(name, index + 1, networks[index], nic["mac"], homes, Wire(guest, f"eth{index}")))
         self.outside = {net["name"]: outside(site.lab, "host1", net["bridge"]) for net in self.cluster.json("network", "list")["networks"]}
         self.wires = [*self.outside.values(), *(nic.wire for nic in self.nics)]
+
+    def new_ports(self):
+        """A UDP flow outlives a change, so no pair of ports comes twice."""
+        for port in range(5000, 6000):
+            self.udp = f"udp/{port}"
+            yield from CLIENT_PORTS
+
+    def port_of(self, service):
+        return self.udp if service == SERVICES[2] else service
 
     @staticmethod
     def create_line(name, project, networks):
@@ -105,7 +114,7 @@ class World:
             pair = ends[nic], End(self.outside[nic.network], mac, address)
             if (mac, address) not in ports:
                 ports[mac, address] = next(self.ports)
-            hops.append(Hop(*(pair if outgoing else pair[::-1]), service, ports[mac, address]))
+            hops.append(Hop(*(pair if outgoing else pair[::-1]), self.port_of(service), ports[mac, address]))
         return dict(zip(flows, connect(self.wires, hops)))
 
     def load(self, group="one"):
@@ -165,6 +174,7 @@ def check_explain(rng, world, seen):
     one, other = rng.sample(list(VMS), 2)
     other = rng.choice([other, other, rng.choice(STRANGERS + ("2001:db8:5::1",))])
     way, service, port = rng.choice(["--from", "--to"]), rng.choice(SERVICES), next(world.ports)
+    service = world.port_of(service)
     words = ["firewall", "explain", one, way, other, service]
     if service.startswith("tcp") and rng.random() < 0.5:
         port = 50000
@@ -238,24 +248,31 @@ def witness_flows(world, state, lines):
             for service in SERVICES if line.has_service(service)}
 
 
+def lacks_witness(line, project):
+    """A group may be empty. No witness is behind a router, on another project's network, or measured as one VM."""
+    return ("group:" in line.who or line.is_routed or line.who.startswith("VM w") or
+            project and "project:" in line.who and f"project:{project}" not in line.who)
+
+
 def check_effects(lines, changes, future, seen):
     def tells(line, nic, peer, outgoing, service, opens):
         return ((line.opens, line.outgoing) == (opens, outgoing) and line.has_nic(nic.vm, nic.network) and line.has_service(service) and
                 line.has_peer(peer))
     told = [line.text for line in lines]
     for nic, peer, outgoing, service, opens in changes:
+        # Behind a router, a VM that takes the address of another network's VM becomes that one. No effect can say so.
+        if len(peer.addresses) > 1 and sum(name.startswith("VM ") for name in peer.names) > 1:
+            continue
         # The answers of GRE are a flow of the other direction.
         ways = (False, True) if service == "gre" else (outgoing,)
         assert any(tells(line, nic, peer, way, service, opens) for line in lines for way in ways), \
-            ("a flow changes unsaid", nic[:4], peer, outgoing, service, opens, told)
+            f"a flow changes unsaid: {nic[:4], peer, outgoing, service, opens}"
     seen["flows that change"] += len(changes)
     for line in lines:
         for vm in set(line.vms) & set(VMS):
             changed = {change[3] for change in changes + future if change[0].vm == vm and tells(line, *change)} - {"gre"}
             named = {service for service in SERVICES if line.has_service(service)} - {"gre"}
-            # No VM can show it for an empty group, or for a project on another one's network.
-            lacks_witness = "group:" in line.who or "project:" in line.who and f"project:{VMS[vm][0]}" not in line.who and VMS[vm][0]
-            assert changed == named or line.is_wide or lacks_witness or line.who.startswith("VM w"), \
+            assert changed == named or line.is_wide or lacks_witness(line, VMS[vm][0]), \
                 ("no such flow changes", vm, named - changed, line.text, told)
             seen["lines", "of a VM" if line.who.startswith("VM ") else "of a class"] += 1
 
