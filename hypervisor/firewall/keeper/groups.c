@@ -6,6 +6,9 @@
 
 #include <netinet/in.h>
 
+#define PIECE_RULES 2 /* fewer are not worth a piece of their own */
+#define PIECES_MAX 8
+
 static const char *counter_of(const struct way *w, const char *group, enum firewall_action action,
 			      const char *text)
 {
@@ -29,9 +32,21 @@ static const char *counter_of(const struct way *w, const char *group, enum firew
 struct writing {
 	enum firewall_action action;
 	const char *verdict;
-	struct buffer *out, *fragments; /* the latter may be NULL */
+	struct buffer *out, *fragments; /* either may be NULL */
 	bool reversed;			/* as in struct match */
+	const struct port_range *udp; /* only the rules for UDP to some of these ports; NULL: all */
+	bool skips_udp;		      /* leaves out the rules that are for UDP alone */
 };
+
+static bool has_udp_port_in(const struct firewall_rule *rule, struct port_range range)
+{
+	if (!firewall_rule_has_protocol(rule, IPPROTO_UDP))
+		return false;
+	for (size_t i = 0; i < rule->n_ports; i++)
+		if (rule->ports[i].first <= range.last && rule->ports[i].last >= range.first)
+			return true;
+	return !rule->n_ports;
+}
 
 /* Returns whether the group has such a rule in this direction. */
 static bool write_rules(const struct way *w, const Hv__FilterGroup *g, struct writing to)
@@ -49,6 +64,9 @@ static bool write_rules(const struct way *w, const Hv__FilterGroup *g, struct wr
 		if (w->r->fault || rule.outgoing != w->outgoing)
 			continue;
 		has_any = true;
+		if (!to.out || (to.udp && !has_udp_port_in(&rule, *to.udp)) ||
+		    (to.skips_udp && rule.protocol == IPPROTO_UDP))
+			continue;
 		if (to.reversed) {
 			render_match(w, &match, to.verdict, to.out);
 			continue;
@@ -73,26 +91,104 @@ static const Hv__FilterGroup *group_at(const struct way *w, size_t n, bool of_pr
 /* Returns whether this side needs a rule for each connection. */
 static bool write_allowing(const struct way *w, bool of_project, struct writing to)
 {
-	bool needs_rule = false;
+	bool closes = false;
 
 	for (size_t i = 0; i < w->port->n_groups; i++) {
 		const Hv__FilterGroup *g = group_at(w, i, of_project);
 
 		if (g)
-			needs_rule |=
-			    firewall_default_closes(w->outgoing ? g->outgoing : g->incoming,
-						    w->outgoing, write_rules(w, g, to));
+			closes |= firewall_default_closes(w->outgoing ? g->outgoing : g->incoming,
+							  w->outgoing, write_rules(w, g, to));
 	}
-	return needs_rule;
+	return closes;
+}
+
+/* ---- Allowed UDP flows are not remembered, so each of their packets meets the rules. It meets only those near its port. */
+
+/* The ports are cut into pieces with about as many rules each. Piece i begins at first[i]. */
+struct pieces {
+	unsigned first[PIECES_MAX + 1];
+	size_t count; /* 0: no rule is for UDP */
+};
+
+static int ascending(const void *a, const void *b)
+{
+	return *(const uint16_t *)a - *(const uint16_t *)b;
+}
+
+static struct pieces pieces_of(const struct way *w, bool of_project)
+{
+	_cleanup_free_ uint16_t *ports = NULL;
+	struct pieces p = {.count = 1};
+	size_t count = 0, without_ports = 0, step;
+
+	for (size_t i = 0; i < w->port->n_groups; i++) {
+		const Hv__FilterGroup *g = group_at(w, i, of_project);
+
+		for (size_t k = 0; g && k < g->n_allow; k++) {
+			struct firewall_rule rule;
+			_cleanup_free_ char *fault = firewall_rule_read(g->allow[k], &rule);
+
+			if (fault || rule.outgoing != w->outgoing ||
+			    !firewall_rule_has_protocol(&rule, IPPROTO_UDP))
+				continue;
+			ports = hv_xrealloc(ports, count + 1, sizeof(*ports));
+			ports[count++] = rule.n_ports ? rule.ports[0].first : 0;
+			without_ports += !rule.n_ports;
+		}
+	}
+	if (!count)
+		return (struct pieces){0};
+	qsort(ports, count, sizeof(*ports), ascending);
+	/* Each piece repeats the rules without ports. */
+	step = (count + PIECES_MAX - 1) / PIECES_MAX;
+	step = without_ports + (step > PIECE_RULES ? step : PIECE_RULES);
+	for (size_t i = step; i < count; i += step)
+		if (ports[i] > p.first[p.count - 1])
+			p.first[p.count++] = ports[i];
+	p.first[p.count] = UINT16_MAX + 1;
+	return p;
+}
+
+/* `otherwise` is the verdict if no rule matches. False: this side has no rule for UDP, and nothing is written. */
+static bool write_udp(const struct way *w, bool of_project, struct writing to,
+		      const char *otherwise)
+{
+	const struct pieces p = pieces_of(w, of_project);
+
+	for (size_t i = 0; i < p.count; i++) {
+		const struct port_range range = {(uint16_t)p.first[i],
+						 (uint16_t)(p.first[i + 1] - 1)};
+		const bool is_last = i + 1 == p.count;
+		struct buffer rules = {0};
+		struct writing piece = to;
+
+		piece.udp = &range;
+		piece.out = is_last ? to.out : &rules;
+		write_allowing(w, of_project, piece);
+		buffer_printf(piece.out, "%s\n", otherwise);
+		if (!is_last)
+			buffer_printf(to.out, "th %s <= %u goto %s\n",
+				      to.reversed ? "sport" : "dport", range.last,
+				      ruleset_share(w->table, "ports", &rules));
+	}
+	return p.count;
+}
+
+/* ---- the chains */
+
+static bool needs_rule(const struct way *w, bool of_project)
+{
+	return write_allowing(w, of_project, (struct writing){.action = RULE_ALLOW});
 }
 
 static void write_bans(const struct way *w, const Hv__FilterGroup *g, struct group_rules *out)
 {
 	_cleanup_buffer_ struct buffer blocks = {0};
 
-	write_rules(
-	    w, g,
-	    (struct writing){RULE_DENY, way_drop(w), &out->deny, &out->deny_fragments, false});
+	write_rules(w, g,
+		    (struct writing){RULE_DENY, way_drop(w), &out->deny,
+				     .fragments = &out->deny_fragments});
 	write_rules(w, g, (struct writing){RULE_EXCEPT, "return", .out = &blocks});
 	if (write_rules(w, g, (struct writing){RULE_BLOCK, way_drop(w), .out = &blocks}))
 		buffer_printf(&out->allow, "jump %s\n", ruleset_share(w->table, "block", &blocks));
@@ -105,22 +201,27 @@ static void write_bans(const struct way *w, const Hv__FilterGroup *g, struct gro
 static const char *served_chain(const struct way *w)
 {
 	_cleanup_free_ char *next = hv_xstrdup("accept");
+	const char *served = NULL;
 	_cleanup_buffer_ struct buffer first = {0};
 
 	for (int of_project = 1; of_project >= 0; of_project--) {
 		_cleanup_buffer_ struct buffer rules = {0};
 
-		if (!write_allowing(w, of_project,
-				    (struct writing){RULE_ALLOW, next, &rules, .reversed = true}))
+		if (!needs_rule(w, of_project))
 			continue;
-		if (!rules.len)
+		if (!write_udp(w, of_project,
+			       (struct writing){RULE_ALLOW, next, &rules, .reversed = true},
+			       "return"))
 			return NULL;
 		free(next);
-		next = hv_xasprintf("goto %s", ruleset_share(w->table, "served", &rules));
+		served = ruleset_share(w->table, "served", &rules);
+		next = hv_xasprintf("goto %s", served);
 	}
 	for (size_t i = 0; i < w->port->n_groups; i++)
 		write_rules(w, w->policy->groups[w->port->groups[i]],
 			    (struct writing){RULE_BLOCK, "return", &first, .reversed = true});
+	if (!first.len && served)
+		return served;
 	buffer_printf(&first, "%s\n", next);
 	return ruleset_share(w->table, "served", &first);
 }
@@ -134,10 +235,17 @@ struct group_rules render_groups(const struct way *w)
 			if (group_at(w, i, of_project))
 				write_bans(w, group_at(w, i, of_project), &out);
 	for (int of_project = 0; of_project <= 1; of_project++) {
-		_cleanup_buffer_ struct buffer allowing = {0};
+		_cleanup_buffer_ struct buffer allowing = {0}, of_udp = {0};
 
+		/* Rules that close nothing still get their counters. */
+		if (needs_rule(w, of_project) &&
+		    write_udp(w, of_project, (struct writing){RULE_ALLOW, "return", .out = &of_udp},
+			      way_drop(w)))
+			buffer_printf(&allowing, "meta l4proto udp goto %s\n",
+				      ruleset_share(w->table, "ports", &of_udp));
 		if (!write_allowing(w, of_project,
-				    (struct writing){RULE_ALLOW, "return", .out = &allowing}))
+				    (struct writing){RULE_ALLOW, "return", &allowing,
+						     .skips_udp = allowing.len}))
 			continue;
 		buffer_printf(&allowing, "%s\n", way_drop(w));
 		buffer_printf(&out.allow, "jump %s\n", ruleset_share(w->table, "allow", &allowing));

@@ -74,17 +74,21 @@ static void screen(const struct way *w, const struct group_rules *g, struct buff
 /* The rest of step 4, and step 5. */
 static const char *admission_chain(const struct way *w, const struct group_rules *g)
 {
-	struct buffer rules = {0};
+	struct buffer rules = {0}, others = {0}, dhcp = {0};
 
-	buffer_printf(&rules, IP4 "icmp type { 0, 3, 11, 12 } accept\n");
-	buffer_printf(&rules, IP6 "icmpv6 type { 1, 3, 4, 129 } accept\n");
-	buffer_printf(&rules, IP4 "meta l4proto 2 accept\n");
-	buffer_printf(&rules, IP4 "%s accept\n",
+	buffer_printf(&others, IP4 "icmp type { 0, 3, 11, 12 } accept\n");
+	buffer_printf(&others, IP6 "icmpv6 type { 1, 3, 4, 129 } accept\n");
+	buffer_printf(&others, IP4 "meta l4proto 2 accept\n");
+	buffer_printf(&rules, "meta l4proto != udp jump %s\n",
+		      ruleset_share(w->table, "needless", &others));
+	buffer_printf(&dhcp, IP4 "%s accept\n",
 		      w->outgoing ? "udp sport 68 udp dport 67" : "udp sport 67 udp dport 68");
 	/* Some servers of DHCPv6 answer from another port. */
-	buffer_printf(&rules, IP6 "%s accept\n",
+	buffer_printf(&dhcp, IP6 "%s accept\n",
 		      w->outgoing ? "udp sport 546 udp dport 547"
 				  : "ip6 daddr fe80::/64 udp dport 546");
+	buffer_printf(&rules, "udp dport 67-547 jump %s\n",
+		      ruleset_share(w->table, "needless", &dhcp));
 	append(&rules, &g->allow);
 	return ruleset_share(w->table, "admit", &rules);
 }
@@ -167,18 +171,34 @@ static void add_counter(const struct way *w, const char *nic, const char *what, 
 		map_tap(w, what, quoted);
 }
 
+/* NICs with the same groups on one bridge share these rules. */
+struct shared_rules {
+	const Hv__FilterPort *first;
+	struct group_rules incoming, outgoing;
+};
+
+static bool has_same_rules(const Hv__FilterPort *a, const Hv__FilterPort *b)
+{
+	return a->n_groups == b->n_groups && strcmp(a->bridge, b->bridge) == 0 &&
+	       (!a->n_groups ||
+		memcmp(a->groups, b->groups, a->n_groups * sizeof(*a->groups)) == 0);
+}
+
+/* `shared` ends with a zeroed item, and has room for one more. */
 static void add_port(struct rendering *r, const Hv__FilterPolicy *policy,
-		     const Hv__FilterPort *port)
+		     const Hv__FilterPort *port, struct shared_rules *shared)
 {
 	const struct way in = {r, &r->tables[TABLE_BRIDGE], policy, port, false};
 	const struct way out = {r, in.table, policy, port, true};
-	_cleanup_(group_rules_done) struct group_rules incoming = render_groups(&in);
-	_cleanup_(group_rules_done) struct group_rules outgoing = render_groups(&out);
 	/* Another NIC that gets the tap's name must not inherit flows. */
 	_cleanup_free_ char *key = hv_xasprintf("%s %s", port->tap, port->nic->mac);
 	_cleanup_free_ char *nic = object_name("nic", key);
 	Hv__FilterPortCount *count = MESSAGE_NEW(filter_port_count);
 
+	while (shared->first && !has_same_rules(shared->first, port))
+		shared++;
+	if (!shared->first)
+		*shared = (struct shared_rules){port, render_groups(&in), render_groups(&out)};
 	count->tap = hv_xstrdup(port->tap);
 	count->mac = hv_xstrdup(port->nic->mac);
 	MESSAGE_APPEND(r->counts, ports, count);
@@ -190,8 +210,8 @@ static void add_port(struct rendering *r, const Hv__FilterPolicy *policy,
 	if (port->nic->guards & GUARD_MAC && hv_name_valid(port->bridge) &&
 	    !texts_have(r->guarded_bridges, r->n_guarded_bridges, port->bridge))
 		MESSAGE_APPEND(r, guarded_bridges, hv_xstrdup(port->bridge));
-	add_way(&in, nic, &incoming, &outgoing);
-	add_way(&out, nic, &outgoing, &incoming);
+	add_way(&in, nic, &shared->incoming, &shared->outgoing);
+	add_way(&out, nic, &shared->outgoing, &shared->incoming);
 }
 
 static bool port_is_valid(const Hv__FilterPolicy *policy, const Hv__FilterPort *port)
@@ -227,6 +247,7 @@ static void add_filter(struct rendering *r, const Hv__FilterPlan *plan, struct b
 {
 	struct ruleset *table = &r->tables[TABLE_BRIDGE];
 	_cleanup_buffer_ struct buffer to_ports = {0};
+	_cleanup_free_ struct shared_rules *shared = hv_xcalloc(plan->n_ports + 1, sizeof(*shared));
 
 	ruleset_add(table, OBJECT_COUNTER, CROWDED, "", "")->packets = r->crowded;
 	add_drop(table, "dropped_in", "oifname");
@@ -242,10 +263,14 @@ static void add_filter(struct rendering *r, const Hv__FilterPlan *plan, struct b
 	ruleset_add(table, OBJECT_CHAIN, "to_port", "postrouting", to_ports.data);
 	for (size_t i = 0; i < plan->n_ports; i++)
 		if (port_is_valid(plan->policy, plan->ports[i]))
-			add_port(r, plan->policy, plan->ports[i]);
+			add_port(r, plan->policy, plan->ports[i], shared);
 		else
 			render_fault(r, hv_xasprintf("the tap '%.64s' cannot be filtered",
 						     plan->ports[i]->tap));
+	for (struct shared_rules *one = shared; one->first; one++) {
+		group_rules_done(&one->incoming);
+		group_rules_done(&one->outgoing);
+	}
 }
 
 struct rendering render_plan(const Hv__FilterPlan *plan)
