@@ -518,20 +518,20 @@ static void take_storages(struct hypervisord *h, const Hv__HvRequest *r)
 	}
 }
 
-static void take_firewall(struct hypervisord *h, const Hv__HvRequest *r)
+static void take_firewall(struct hypervisord *h, const Hv__HvFirewall *wanted)
 {
-	if (r->body_case == HV__HV_REQUEST__BODY_FIREWALL_INDEX) {
-		firewall_is_of(r->firewall_index);
-		return;
-	}
-	firewall_want(r->firewall);
+	firewall_want(wanted);
 	filter_survey_soon(h->conn, NULL);
 	fitness_watch_firewall_changed(h->fitness);
 }
 
-static void take_networks(const Hv__HvRequest *r)
+static void take_networks(struct hypervisord *h, const Hv__HvRequest *r)
 {
-	if (r->body_case == HV__HV_REQUEST__BODY_DHCP)
+	if (r->body_case == HV__HV_REQUEST__BODY_FIREWALL)
+		take_firewall(h, r->firewall);
+	else if (r->body_case == HV__HV_REQUEST__BODY_FIREWALL_INDEX)
+		firewall_is_of(r->firewall_index);
+	else if (r->body_case == HV__HV_REQUEST__BODY_DHCP)
 		dhcp_want(r->dhcp);
 	else
 		networks_want(r->networks);
@@ -567,7 +567,9 @@ static void on_request(const Hv__HvRequest *r, void *user)
 		break;
 	case HV__HV_REQUEST__BODY_NETWORKS:
 	case HV__HV_REQUEST__BODY_DHCP:
-		take_networks(r);
+	case HV__HV_REQUEST__BODY_FIREWALL:
+	case HV__HV_REQUEST__BODY_FIREWALL_INDEX:
+		take_networks(h, r);
 		break;
 	case HV__HV_REQUEST__BODY_NAMED_DEVICES:
 		stock_watch_devices(h->conn, h->opt.state_dir, r->named_devices);
@@ -597,10 +599,6 @@ static void on_request(const Hv__HvRequest *r, void *user)
 	case HV__HV_REQUEST__BODY_OTHER_LOAD:
 	case HV__HV_REQUEST__BODY_ACTIONS:
 		archive_take(r);
-		break;
-	case HV__HV_REQUEST__BODY_FIREWALL:
-	case HV__HV_REQUEST__BODY_FIREWALL_INDEX:
-		take_firewall(h, r);
 		break;
 	case HV__HV_REQUEST__BODY__NOT_SET: /* a request that only a later version knows */
 	case _HV__HV_REQUEST__BODY__CASE_IS_INT_SIZE:

@@ -6,7 +6,7 @@
 
 #include <netinet/in.h>
 
-#define PIECE_RULES 2 /* fewer are not worth a piece of their own */
+#define PIECE_RULES 2 /* at least, in a piece of the ports */
 #define PIECES_MAX 8
 
 static const char *counter_of(const struct way *w, const char *group, enum firewall_action action,
@@ -237,7 +237,6 @@ struct group_rules render_groups(const struct way *w)
 	for (int of_project = 0; of_project <= 1; of_project++) {
 		_cleanup_buffer_ struct buffer allowing = {0}, of_udp = {0};
 
-		/* Rules that close nothing still get their counters. */
 		if (needs_rule(w, of_project) &&
 		    write_udp(w, of_project, (struct writing){RULE_ALLOW, "return", .out = &of_udp},
 			      way_drop(w)))
