@@ -244,7 +244,7 @@ static void compare_groups(struct firewall_look *look, const struct vm *was, con
 	shared = changes_of_vm(look, &vm);
 	for (size_t i = 0; i < shared->changes.count; i++)
 		tell(cmp, is, &shared->changes.at[i], NULL);
-	if (shared->needs_nics)
+	if (was && shared->needs_nics)
 		compare_nics(look, &vm);
 	for (size_t i = 0; i < before.count; i++)
 		if (!name_list_has(&after, before.at[i]))

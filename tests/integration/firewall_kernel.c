@@ -263,7 +263,7 @@ int main(int argc, char **argv)
 		first_port = 1000 + 10 * set;
 		try_set(set);
 	}
-	printf("%d sets agree: %u reach, %u denied, %u without a rule, %u closed, %u with a "
+	printf("%u sets agree: %u reach, %u denied, %u without a rule, %u closed, %u with a "
 	       "foreign address, %u blocked, %u by the guard dhcp\n",
 	       sets, causes[0], causes[1], causes[2], causes[3], causes[4], causes[5], causes[6]);
 	for (size_t i = 0; i < ARRAY_SIZE(causes); i++)
