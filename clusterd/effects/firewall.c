@@ -196,10 +196,11 @@ static void compare_nics(struct firewall_look *look, const struct vm_change *vm)
 	_cleanup_free_ const struct port_changes **of = hv_xcalloc(nics.count + 1, sizeof(void *));
 
 	for (size_t i = 0; i < nics.count; i++) {
-		const struct vm_nic *was =
-		    is_redefined ? vm_nics_find(&former, nics.at[i].mac) : &nics.at[i];
+		const struct vm_nic *was = vm_nics_find(&former, nics.at[i].mac);
+		const char *bridge = nics.at[i].bridge;
 
-		of[i] = was ? changes_of_nic(look, vm, was->bridge, nics.at[i].bridge) : NULL;
+		if (was || !is_redefined)
+			of[i] = changes_of_nic(look, vm, was ? was->bridge : bridge, bridge);
 	}
 	for (size_t i = 0; i < nics.count; i++) {
 		const char *network = network_name(look->cmp->after, nics.at[i].bridge);
@@ -244,7 +245,7 @@ static void compare_groups(struct firewall_look *look, const struct vm *was, con
 	shared = changes_of_vm(look, &vm);
 	for (size_t i = 0; i < shared->changes.count; i++)
 		tell(cmp, is, &shared->changes.at[i], NULL);
-	if (was && shared->needs_nics)
+	if (shared->needs_nics)
 		compare_nics(look, &vm);
 	for (size_t i = 0; i < before.count; i++)
 		if (!name_list_has(&after, before.at[i]))

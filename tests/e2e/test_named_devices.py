@@ -150,7 +150,6 @@ def ways_back(lab: Lab, cluster: Cluster) -> None:
     do("vm stop back --force --wait", "vm remove back --yes --wait")
 
 
-@pytest.mark.telling
 def test_a_vm_fails_over_to_a_card_at_another_address(lab: Lab, cluster: Cluster) -> None:
     (lab.shared / "qemu-system-x86_64").write_text(WRAPPER)
     (lab.shared / "qemu-system-x86_64").chmod(0o755)
