@@ -245,6 +245,17 @@ static enum hv_rc plan_create(struct plan *plan, const json_t *want, json_t *for
 	return rc;
 }
 
+/* `words` is an item of `ips`, or NULL. Prefixes are ignored. */
+static bool has_address(const char *words, const char *address)
+{
+	const size_t len = strcspn(address, "/");
+
+	for (const char *at = words; at && *at; at += strcspn(at, ", "), at += strspn(at, ", "))
+		if (strcspn(at, "/, ") == len && strncmp(at, address, len) == 0)
+			return true;
+	return false;
+}
+
 /* The step that makes the VM writes its addresses for cloud-init, and a later `nic set` would not change those. */
 static enum hv_rc refuse_late_addresses(struct plan *plan, const json_t *want)
 {
@@ -257,7 +268,7 @@ static enum hv_rc refuse_late_addresses(struct plan *plan, const json_t *want)
 
 		for (size_t k = 0; text_in(ips, k); k++)
 			if (!value_is(text_in(ips, k), "auto") &&
-			    !(text_in(seeded, i) && strstr(text_in(seeded, i), text_in(ips, k))))
+			    !has_address(text_in(seeded, i), text_in(ips, k)))
 				return plan_refuse(
 				    plan, HV_BAD_INPUT, "the VM's key 'ips'",
 				    "cloud-init would not learn the 'ip' of its interface %zu",

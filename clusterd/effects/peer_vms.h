@@ -25,7 +25,7 @@ void peer_vms_begin(struct peer_vms *all, struct comparison *cmp);
 bool peer_vms_concern(const struct peer_vms *all, const struct firewall_group *g,
 		      bool rules_change);
 
-/* One NIC's rules and bridge, before and after. */
+/* The rules and the bridge of the NIC whose ports are compared, before and after the command. */
 struct filtered_nic {
 	const struct vm_rules *rules[2];
 	const char *bridge[2];

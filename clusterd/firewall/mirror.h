@@ -21,7 +21,7 @@ void firewall_mirror_send(struct firewall_mirror *m, const struct cluster *c,
 			  struct kept_cache *kept,
 			  void (*request)(void *user, const Hv__HvRequest *req), void *user);
 
-/* Call after that. `firewall set --wait` asks the hosts for its entry of the log. */
+/* Tells hypervisord the log's index, for `firewall set --wait`. Call after firewall_mirror_send(). */
 void firewall_mirror_confirm(struct firewall_mirror *m, const struct cluster *c,
 			     void (*request)(void *user, const Hv__HvRequest *req), void *user);
 

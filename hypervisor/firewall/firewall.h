@@ -19,7 +19,7 @@
 /* Goes on from the record of the former hypervisord. */
 void firewall_init(const char *run_dir);
 void firewall_want(const Hv__HvFirewall *wanted);
-/* What is wanted is that of this entry of the log. */
+/* The rules of the latest firewall_want() are current up to this index of the log. */
 void firewall_is_of(uint64_t index);
 /* Has the cluster a group or a filtered VM? */
 bool firewall_is_on(void);

@@ -212,7 +212,7 @@ static void pack(void *user _unused_, const Hv__HvRequest *req)
 	free(message_pack(&req->base).data);
 }
 
-/* What each host's clusterd then tells its hypervisord. */
+/* The messages for firewall and DHCP, which each host's clusterd makes anew for a new address. */
 static void make_messages(struct rack *r)
 {
 	firewall_mirror_send(&(struct firewall_mirror){0}, r->c, kept_cache_main(), pack, NULL);

@@ -218,8 +218,9 @@ def test_a_projects_network_and_its_addresses_come_back(site):
     for ip in "10.0.7.77/24", "auto, 10.0.7.77":
         (site.lab.shared / "own.yaml").write_text(f"vms:\n  db: {{nics: [{{ip: [{ip}]}}]}}\n  router: {{nics: [{{serves: [router]}}]}}\n")
         assert not site.cluster.json("apply", "/srv/vms/own.yaml")["steps"]
-    (site.lab.shared / "own.yaml").write_text("vms:\n  copy: {template: db, nics: [{ip: [10.0.7.9]}]}\n")
-    assert "would not learn" in site.refusal("apply /srv/vms/own.yaml")
+    for more in "", "ips: [10.0.7.99/24], ":
+        (site.lab.shared / "own.yaml").write_text(f"vms:\n  copy: {{template: db, {more}nics: [{{ip: [10.0.7.9]}}]}}\n")
+        assert "would not learn" in site.refusal("apply /srv/vms/own.yaml")
     site.run("project add blue --storage new", "firewall add blue:any --allow ssh,from=vm:db@lan", "network remove lan --force")
 
 

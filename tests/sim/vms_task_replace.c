@@ -114,9 +114,8 @@ static enum hv_rc run(struct sim_step *step, bool fails)
 		r->whole = !fails && !step->cancelled && sim_step_is(step, "backup-restore");
 		fails |= step->cancelled;
 	} else if (sim_step_is(step, "replace-switch")) {
-		expect(step, r->whole, "the new disks are not whole");
-		if (step->live) /* as the host does, when a person has started the VM since its stop */
-			return HV_REFUSED;
+		expect(step, r->whole && !step->live,
+		       "the VM runs, or the new disks are not whole");
 		if (!fails)
 			offer(step, r);
 	} else if (sim_step_is(step, "files-drop")) {
