@@ -33,7 +33,7 @@ struct writing {
 	enum firewall_action action;
 	const char *verdict;
 	struct buffer *out, *fragments; /* either may be NULL */
-	bool reversed;			/* as in struct match */
+	bool reversed, uncounted;	/* the first as in struct match */
 	const struct port_range *udp; /* only the rules for UDP to some of these ports; NULL: all */
 	bool skips_udp;		      /* leaves out the rules that are for UDP alone */
 };
@@ -57,8 +57,9 @@ static bool write_rules(const struct way *w, const Hv__FilterGroup *g, struct wr
 	for (size_t i = 0; i < rules.count && !w->r->fault; i++) {
 		_cleanup_free_ char *counted = NULL;
 		struct firewall_rule rule;
-		const struct match match = {
-		    g->name, &rule, to.action == RULE_DENY || to.action == RULE_BLOCK, to.reversed};
+		const struct match match = {g->name, &rule,
+					    to.action == RULE_DENY || to.action == RULE_BLOCK,
+					    to.reversed, to.udp || to.reversed};
 
 		render_fault(w->r, firewall_rule_read(rules.at[i], &rule));
 		if (w->r->fault || rule.outgoing != w->outgoing)
@@ -67,7 +68,7 @@ static bool write_rules(const struct way *w, const Hv__FilterGroup *g, struct wr
 		if (!to.out || (to.udp && !has_udp_port_in(&rule, *to.udp)) ||
 		    (to.skips_udp && rule.protocol == IPPROTO_UDP))
 			continue;
-		if (to.reversed) {
+		if (to.uncounted) {
 			render_match(w, &match, to.verdict, to.out);
 			continue;
 		}
@@ -195,10 +196,10 @@ static void write_bans(const struct way *w, const Hv__FilterGroup *g, struct gro
 }
 
 /*
- * The chain accepts a UDP packet of the other direction if this direction would let its answer in anyway.
- * The rules are written last one first. Exceptions are left out, so their flows are remembered. NULL: it would accept none.
+ * The chain accepts a UDP packet that the groups allow; `reversed`: one of the other direction, whose answer they allow.
+ * The rules are written last one first. Exceptions are left out, so their packets take the usual way. NULL: it would accept none.
  */
-static const char *served_chain(const struct way *w)
+static const char *accepting_chain(const struct way *w, bool reversed)
 {
 	_cleanup_free_ char *next = hv_xstrdup("accept");
 	const char *served = NULL;
@@ -210,7 +211,8 @@ static const char *served_chain(const struct way *w)
 		if (!needs_rule(w, of_project))
 			continue;
 		if (!write_udp(w, of_project,
-			       (struct writing){RULE_ALLOW, next, &rules, .reversed = true},
+			       (struct writing){RULE_ALLOW, next, &rules, .reversed = reversed,
+						.uncounted = reversed},
 			       "return"))
 			return NULL;
 		free(next);
@@ -219,7 +221,8 @@ static const char *served_chain(const struct way *w)
 	}
 	for (size_t i = 0; i < w->port->n_groups; i++)
 		write_rules(w, w->policy->groups[w->port->groups[i]],
-			    (struct writing){RULE_BLOCK, "return", &first, .reversed = true});
+			    (struct writing){RULE_BLOCK, "return", &first, .reversed = reversed,
+					     .uncounted = true});
 	if (!first.len && served)
 		return served;
 	buffer_printf(&first, "%s\n", next);
@@ -249,7 +252,10 @@ struct group_rules render_groups(const struct way *w)
 		buffer_printf(&allowing, "%s\n", way_drop(w));
 		buffer_printf(&out.allow, "jump %s\n", ruleset_share(w->table, "allow", &allowing));
 	}
-	out.served = out.allow.len ? served_chain(w) : NULL;
+	out.served = out.allow.len ? accepting_chain(w, true) : NULL;
+	/* With two sides, the first would count a packet twice that the second refuses. */
+	if (needs_rule(w, false) != needs_rule(w, true))
+		out.serving = accepting_chain(w, false);
 	return out;
 }
 

@@ -30,31 +30,32 @@ static void choices_done(struct choices *c)
 		free(c->at[--c->count].text);
 }
 
-static void choose_ports(struct choices *c, const struct match *m, unsigned protocol)
+/* `protocol` is a match, or empty. */
+static void choose_ports(struct choices *c, const struct match *m, const char *protocol)
 {
 	const struct firewall_rule *rule = m->rule;
 	const char *field = m->reversed ? "sport" : "dport";
 
 	if (!rule->n_ports)
-		choose(c, 0, "meta l4proto %u", protocol);
+		choose(c, 0, "%s", protocol);
 	for (const struct port_range *p = rule->ports; p < rule->ports + rule->n_ports; p++)
 		if (p->first == p->last)
-			choose(c, 0, "th %s %u meta l4proto %u", field, p->first, protocol);
+			choose(c, 0, "th %s %u %s", field, p->first, protocol);
 		else
-			choose(c, 0, "th %s %u-%u meta l4proto %u", field, p->first, p->last,
-			       protocol);
+			choose(c, 0, "th %s %u-%u %s", field, p->first, p->last, protocol);
 }
 
 static struct choices services_of(const struct match *m)
 {
 	const unsigned protocol = m->rule->protocol;
+	_cleanup_free_ char *own = hv_xasprintf("meta l4proto %u", protocol);
 	struct choices c = {0};
 
 	if (protocol == PROTOCOL_ANY) {
 		choose(&c, 0, " ");
-	} else if (m->reversed) {
+	} else if (m->meets_only_udp) {
 		if (firewall_rule_has_protocol(m->rule, IPPROTO_UDP))
-			choose_ports(&c, m, IPPROTO_UDP);
+			choose_ports(&c, m, "");
 	} else if (protocol == PROTOCOL_ICMP) {
 		choose(&c, 4, "meta l4proto 1");
 		choose(&c, 6, "meta l4proto 58");
@@ -62,10 +63,10 @@ static struct choices services_of(const struct match *m)
 		choose(&c, 4, "icmp type echo-request");
 		choose(&c, 6, "icmpv6 type echo-request");
 	} else if (protocol == PROTOCOL_TCP_AND_UDP) {
-		choose_ports(&c, m, IPPROTO_TCP);
-		choose_ports(&c, m, IPPROTO_UDP);
+		choose_ports(&c, m, "meta l4proto tcp");
+		choose_ports(&c, m, "meta l4proto udp");
 	} else {
-		choose_ports(&c, m, protocol);
+		choose_ports(&c, m, own);
 	}
 	return c;
 }
@@ -151,7 +152,7 @@ void render_match(const struct way *w, const struct match *m, const char *verdic
 	for (const struct choice *s = services.at; s < services.at + services.count; s++)
 		for (const struct choice *p = peers.at; p < peers.at + peers.count; p++)
 			if (!s->version || !p->version || s->version == p->version)
-				buffer_printf(out, "%s%s %s %s\n",
-					      versions[s->version | p->version], s->text, p->text,
+				buffer_printf(out, "%s%s %s%s %s\n", versions[s->version], s->text,
+					      versions[s->version ? 0 : p->version], p->text,
 					      verdict);
 }

@@ -11,7 +11,8 @@
 #define LASTING "180s"
 #define BRIEF                                                                                      \
 	"8s" /* for the flows beyond: long enough for an answer of DNS, and for 7,000 a second */
-#define JUDGED "0x68766677" /* a packet's mark, on its way from the owned table to the plain one */
+#define CLIENT_PORTS "32768" /* where Linux's begin; Windows' are higher */
+#define JUDGED "0x68766677"  /* a packet's mark, on its way from the owned table to the plain one */
 #define EXTENSIONS "0, 43, 44, 60" /* the headers of IPv6 that the kernel looks behind */
 
 static void append(struct buffer *to, const struct buffer *rules)
@@ -55,19 +56,40 @@ static const char *link_chain(const struct way *w)
 	return ruleset_share(w->table, "link", &rules);
 }
 
-/* Steps 1 to 3 of a packet's way, as far as NICs share them. */
-static void screen(const struct way *w, const struct group_rules *g, struct buffer *own)
+/* Nearly all packets are whole TCP, or UDP other than DHCP. No rule for fragments, servers or the link matches these. */
+static void skip_ordinary(const char *of_udp, const char *of_tcp, struct buffer *rules)
+{
+	buffer_printf(rules, "udp dport != 67-547 " IP4 "ip frag-off & 0x1fff == 0 %s\n", of_udp);
+	buffer_printf(rules, "meta l4proto tcp " IP4 "ip frag-off & 0x1fff == 0 %s\n", of_tcp);
+	buffer_printf(rules, IP6 "ip6 nexthdr udp udp dport != 67-547 %s\n", of_udp);
+	buffer_printf(rules, IP6 "ip6 nexthdr tcp meta l4proto tcp %s\n", of_tcp);
+}
+
+/* The verdict that leads to step 3, and to the part of step 4 for TCP. The caller frees. */
+static char *way_to_denials(const struct way *w, const struct group_rules *g)
 {
 	struct buffer rules = {0};
 
+	append(&rules, &g->deny);
+	if (g->allow.len)
+		buffer_printf(&rules, "tcp flags & (ack | rst) != 0 accept\n");
+	return rules.len ? hv_xasprintf("goto %s", ruleset_share(w->table, "deny", &rules))
+			 : hv_xstrdup("return");
+}
+
+/* Steps 1 to 3 of a packet's way, as far as NICs share them. */
+static void screen(const struct way *w, const struct group_rules *g, struct buffer *own)
+{
+	_cleanup_free_ char *denials = way_to_denials(w, g);
+	struct buffer rules = {0};
+
+	skip_ordinary(g->deny.len ? denials : "return", denials, &rules);
 	judge_fragments(w, g, &rules);
 	if (w->outgoing)
 		render_service_guards(w, &rules);
 	if (g->deny.len || g->allow.len)
 		buffer_printf(&rules, "jump %s\n", link_chain(w));
-	append(&rules, &g->deny);
-	if (g->allow.len)
-		buffer_printf(&rules, "tcp flags & (ack | rst) != 0 accept\n");
+	buffer_printf(&rules, "%s\n", denials);
 	buffer_printf(own, "jump %s\n", ruleset_share(w->table, "screen", &rules));
 }
 
@@ -149,9 +171,11 @@ static void add_way(const struct way *w, const char *nic, const struct group_rul
 		render_frame_guards(w, &rules);
 	if (w->port->n_groups || (w->outgoing && w->port->nic->guards))
 		screen(w, g, &rules);
-	if (g->allow.len || back->served)
-		pass_flows(w, nic, LASTING, true, &rules);
+	/* The order only saves work: a low port is mostly a server's, whose flows are not remembered. */
+	if (g->serving && !back->allow.len)
+		buffer_printf(&rules, "udp dport < " CLIENT_PORTS " jump %s\n", g->serving);
 	if (g->allow.len) {
+		pass_flows(w, nic, LASTING, true, &rules);
 		pass_flows(w, nic, BRIEF, true, &rules);
 		buffer_printf(&rules, "jump %s\n", admission_chain(w, g));
 	}

@@ -78,6 +78,7 @@ struct match {
 	const struct firewall_rule *rule;
 	bool bans;     /* it is a deny or a block */
 	bool reversed; /* it is for the UDP packets to which the rule's would be the answer */
+	bool meets_only_udp;
 };
 void render_match(const struct way *w, const struct match *m, const char *verdict,
 		  struct buffer *out);
@@ -91,8 +92,8 @@ struct group_rules {
 	struct buffer deny;
 	struct buffer deny_fragments; /* those that can judge a later fragment */
 	struct buffer allow;	      /* with the blocks; empty: the direction is open */
-	const char *
-	    served; /* a chain for the other direction's UDP that need not be remembered; or NULL */
+	/* Chains, or NULL. They accept UDP that `allow` would pass, and the other direction's that need not be remembered. */
+	const char *serving, *served;
 };
 struct group_rules render_groups(const struct way *w);
 void group_rules_done(struct group_rules *g);
