@@ -2,6 +2,7 @@
 #include "hypervisor/migration/handover.h"
 
 #include "base/clock.h"
+#include "base/file.h"
 #include "hypervisor/running/domain_log.h"
 #include "hypervisor/running/qemu_guard.h"
 #include "hypervisor/running/qemu_proc.h"
@@ -29,31 +30,31 @@ static bool wait_for_line(int watch, const char *name, const atomic_bool *give_u
 	return false;
 }
 
-/* While threads end, one look at /proc may miss a thread that the next look finds. */
-static bool end_qemu(pid_t pid, const char *uuid, uint32_t grace_ms, const atomic_bool *give_up)
+static bool end_qemu(const struct qemu_held *qemu, uint32_t grace_ms, const atomic_bool *give_up)
 {
-	uint64_t kill_ms = mono_ms() + grace_ms;
+	const uint64_t kill_ms = mono_ms() + grace_ms;
 
-	while ((mono_ms() >= kill_ms && qemu_proc_kill(pid, uuid)) || !qemu_proc_cannot_run(uuid)) {
-		if (atomic_load(give_up))
-			return false;
-		poll(NULL, 0, grace_ms ? CLOSE_POLL_MS : EXIT_POLL_MS);
+	while (!atomic_load(give_up)) {
+		if (mono_ms() >= kill_ms)
+			qemu_held_kill(qemu);
+		if (qemu_held_has_stopped(qemu, grace_ms ? CLOSE_POLL_MS : EXIT_POLL_MS))
+			return true;
 	}
-	return true;
+	return false;
 }
 
 void handover_watch(const struct handover *h)
 {
 	_cleanup_free_ char *log = hv_xasprintf(DOMAIN_LOG_DIR "/%s.log", h->name);
-	pid_t pid = qemu_proc_find(h->uuid);
-	int watch = pid > 0 ? inotify_init1(IN_CLOEXEC) : -1;
-	uint32_t grace_ms = pid > 0 && host_must_close(pid) ? QEMU_CLOSE_MS : 0;
+	_cleanup_close_ int watch = inotify_init1(IN_CLOEXEC); /* closing it takes milliseconds */
+	struct qemu_held qemu;
+	uint32_t grace_ms;
 
-	if (watch < 0)
+	if (watch < 0 || !qemu_proc_hold(h->uuid, &qemu))
 		return;
+	grace_ms = host_must_close(qemu.pid) ? QEMU_CLOSE_MS : 0;
 	if (inotify_add_watch(watch, log, IN_MODIFY) >= 0 &&
-	    wait_for_line(watch, h->name, h->give_up) &&
-	    end_qemu(pid, h->uuid, grace_ms, h->give_up))
+	    wait_for_line(watch, h->name, h->give_up) && end_qemu(&qemu, grace_ms, h->give_up))
 		h->left(h->user);
-	close(watch); /* takes milliseconds, so it comes last */
+	close(qemu.fd);
 }

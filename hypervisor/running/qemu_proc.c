@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
+#include <poll.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
@@ -265,17 +266,55 @@ void qemu_proc_each_dead(void (*fn)(const char *name))
  * The pidfd is taken before the identity is checked, so that the pid cannot be another process's by
  * then.
  */
-bool qemu_proc_kill(pid_t pid, const char *uuid)
+static int open_pidfd(pid_t pid, const char *uuid)
 {
 	struct qemu_proc one;
 	int fd = (int)syscall(SYS_pidfd_open, pid, 0);
-	bool ok;
 
-	if (fd < 0)
-		return false;
-	errno = ESRCH;
-	ok = read_proc(pid, &one) && strcmp(one.uuid, uuid) == 0 &&
-	     syscall(SYS_pidfd_send_signal, fd, SIGKILL, NULL, 0) == 0;
+	if (fd < 0 || (read_proc(pid, &one) && strcmp(one.uuid, uuid) == 0))
+		return fd;
 	close(fd);
-	return ok;
+	errno = ESRCH;
+	return -1;
+}
+
+bool qemu_proc_kill(pid_t pid, const char *uuid)
+{
+	_cleanup_close_ int fd = open_pidfd(pid, uuid);
+
+	return fd >= 0 && syscall(SYS_pidfd_send_signal, fd, SIGKILL, NULL, 0) == 0;
+}
+
+bool qemu_proc_hold(const char *uuid, struct qemu_held *ret)
+{
+	_cleanup_free_ struct qemu_proc *list = NULL;
+	size_t count = 0, found = 0;
+
+	qemu_proc_list(&list, &count);
+	for (size_t i = 0; i < count; i++) {
+		if (list[i].closing || strcmp(list[i].uuid, uuid) != 0)
+			continue;
+		ret->pid = list[i].pid;
+		found++;
+	}
+	ret->fd = found == 1 ? open_pidfd(ret->pid, uuid) : -1;
+	return ret->fd >= 0;
+}
+
+/* While threads end, one look may miss a thread that the next look finds. */
+bool qemu_held_has_stopped(const struct qemu_held *q, int ms)
+{
+	struct qemu_proc one;
+
+	if (poll(&(struct pollfd){.fd = q->fd, .events = POLLIN}, 1, ms) > 0)
+		return true;
+	for (int look = 0; look < 2; look++)
+		if (read_proc(q->pid, &one))
+			return false;
+	return true;
+}
+
+void qemu_held_kill(const struct qemu_held *q)
+{
+	syscall(SYS_pidfd_send_signal, q->fd, SIGKILL, NULL, 0);
 }

@@ -47,4 +47,15 @@ void qemu_proc_each_dead(void (*fn)(const char *name));
 /* Sends SIGKILL if `pid` is still the QEMU of this VM. False: errno says why. */
 bool qemu_proc_kill(pid_t pid, const char *uuid);
 
+/* One QEMU that is held by its pidfd, so that waiting for its end does not cost a look at every process. */
+struct qemu_held {
+	pid_t pid;
+	int fd;
+};
+/* False: the VM has no QEMU that can run, or more than one. Else the caller closes `fd`. */
+bool qemu_proc_hold(const char *uuid, struct qemu_held *ret);
+/* Waits up to `ms` for its end. True as for qemu_proc_cannot_run(), which can be seconds before the end of a large guest. */
+bool qemu_held_has_stopped(const struct qemu_held *q, int ms);
+void qemu_held_kill(const struct qemu_held *q);
+
 #endif
