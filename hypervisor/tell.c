@@ -269,6 +269,7 @@ void tell_progress(struct link *l, const struct job *j)
 	p.id = j->id;
 	p.permille = j->permille;
 	p.advanced = j->advanced;
+	p.ending = j->ending;
 	if (j->figures.total_bytes)
 		p.migration = (Hv__MigrationFigures *)&j->figures;
 	p.text = (char *)j->progress;

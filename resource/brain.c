@@ -69,6 +69,7 @@
 #include "resource/state/action.h"
 #include "resource/state/failover.h"
 #include "resource/state/journal.h"
+#include "resource/state/migration_link.h"
 #include "resource/state/operation.h"
 
 #define SETTLE_ROUNDS_MAX                                                                          \
@@ -169,6 +170,7 @@ static void apply(struct cluster *c, const Hv__Event *ev)
 		ON(VM_DEFINITION, definition_seen(c, ev->vm_definition));
 		ON(STORAGE_SHOWN, storage_shown(c, ev->proposer, ev->storage_shown));
 		ON(FITNESS_SEEN, fitness_seen(c, ev->proposer, ev->fitness_seen));
+		ON(MIGRATION_ENDING, migration_note_ending(c, ev->proposer, ev->migration_ending));
 		ON(MEDIA_PLACES, definition_media_places(c, ev->media_places));
 		ON(SITE_HEARD, site_heard(c, ev->site_heard));
 		ON(REPLICA_REPORT, replica_reported(c, ev));

@@ -651,6 +651,8 @@ bool event_valid(const Hv__Event *ev, const char **ret_why)
 		return fitness_valid(ev->fitness_seen, ret_why);
 	case HV__EVENT__BODY_MEDIA_PLACES:
 		return media_places_valid(ev->media_places, ret_why);
+	case HV__EVENT__BODY_MIGRATION_ENDING:
+		return true;
 	case HV__EVENT__BODY_LOAD_REPORT:
 		TRY(load_report_valid(ev->load_report), "load: bad uuid, or out of range");
 		return true;

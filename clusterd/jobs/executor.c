@@ -17,6 +17,7 @@
 #include "resource/controller/replica/query.h"
 #include "resource/placement/local_disks.h"
 #include "resource/placement/storage.h"
+#include "resource/state/migration_link.h"
 
 static_assert((int)RESET_ASKED == HV__HV_RESET_IF__HV_RESET_ASKED &&
 		  (int)RESET_LOST == HV__HV_RESET_IF__HV_RESET_LOST &&
@@ -415,6 +416,24 @@ static void propose_result(struct executor *e, const struct cluster *c, struct j
 	ev.body_case = HV__EVENT__BODY_OP_RESULT;
 	ev.op_result = &r;
 	j->mark = e->ops.propose(e->user, &ev, j->kind == OP_FENCE, r.fenced_node);
+}
+
+void executor_progress(struct executor *e, const struct cluster *c, const Hv__HvProgress *p)
+{
+	const struct operation *op = cluster_op(c, p->id);
+	Hv__MigrationEnding body = HV__MIGRATION_ENDING__INIT;
+	struct job *j = job_find(e, p->id);
+	Hv__Event ev = HV__EVENT__INIT;
+
+	if (!op || !j || op->kind != OP_VM_MIGRATE || p->ending == !!(op->flags & OP_F_ENDING) ||
+	    (p->ending && !migration_end_is_awaited(c, op)) ||
+	    e->ops.pending(e->user, j->ending_mark))
+		return;
+	body.op = op->id;
+	body.ending = p->ending;
+	ev.body_case = HV__EVENT__BODY_MIGRATION_ENDING;
+	ev.migration_ending = &body;
+	j->ending_mark = e->ops.propose(e->user, &ev, false, 0);
 }
 
 /* ---- comparing with the state */

@@ -65,6 +65,8 @@ void executor_rescan(struct executor *e);
 void executor_installed(struct executor *e); /* the whole state was replaced */
 void executor_hypervisor_up(struct executor *e);
 void executor_result(struct executor *e, const Hv__HvResult *result);
+/* Proposes that a migration has nearly ended, or no longer, if the state says otherwise and waits for that. */
+void executor_progress(struct executor *e, const struct cluster *c, const Hv__HvProgress *p);
 /* The target resumes a guest only on the log's word, which a host without a ring cannot give. */
 void executor_call_off_migrations(struct executor *e);
 /* Does a guest that has left this host wait for that word? */

@@ -36,7 +36,7 @@ struct job {
 	uint64_t began_us, ended_us;	      /* CLOCK_MONOTONIC */
 	uint64_t paused_us, link_bytes_per_s; /* as in HvResult */
 	hv_node_id victim;
-	uint64_t mark;
+	uint64_t mark, ending_mark;
 };
 
 struct executor {

@@ -55,6 +55,7 @@ export const SETTINGS = {
         migration_bandwidth: ["Bandwidth of a migration, per second", { off: "no limit" }],
         migration_tls: ["Encrypt migrations", { required: "yes", off: "no" }],
         migrate_parallel: ["Parallel migrations on a host"],
+        migrate_ahead: ["A drain prepares the next VM early", { auto: "unless parallel migrations are set", on: "yes", off: "no" }],
         migrate_timeout_s: ["Time limit of a migration", { "": "no limit" }],
         stall_timeout_s: ["Give up a migration or disk copy without progress after"],
         drain_tries: ["Failed migrations before a drain is held"],

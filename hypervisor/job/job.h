@@ -114,6 +114,7 @@ struct job {
 	uint32_t permille; /* progress is sent when one of these two has changed */
 	char progress[HV_TEXT_MAX];
 	uint32_t progress_codes;
+	bool ending;			   /* as in HvProgress */
 	Hv__MigrationFigures figures;	   /* sent with the progress, once total_bytes is set */
 	struct stall remainder, unwritten; /* job_remainder(), job_flushes() */
 	/* The answer. Default: HV_OK, "", OBSERVED_UNKNOWN, 0, 0. */

@@ -39,6 +39,7 @@ struct migration {
 	enum hv_rc why; /* why the migration is to end early; HV_OK: it is not */
 	char *obstacle; /* with HV_NO_CAPACITY: host_departure_obstacle(), or NULL */
 	struct steering steering;
+	bool counted;		 /* by steer_count() */
 	bool single;		 /* parallel connections have failed */
 	bool pathless;		 /* the migration network has failed */
 	bool falls_back;	 /* the call without them is still to come */
@@ -57,7 +58,7 @@ void migrate_release(struct job *j)
 	if (!m)
 		return;
 	migrate_call_put(m->call);
-	steer_count(-1);
+	steer_count(-(int)m->counted);
 	stuck_end(m->watch);
 	program_free(m->copy.sender);
 	carry_room_done(&m->room);
@@ -505,9 +506,12 @@ enum job_step migrate_step(struct job *j, struct conn *c)
 				       j->terms->fallback_address, &j->cancel);
 		via_copy_begin(&m->copy, j);
 		steer_init(&m->steering, j);
-		steer_count(+1);
 	}
 	m = j->state;
+	if (!m->counted && m->steering.progress.sent) {
+		m->counted = true;
+		steer_count(+1);
+	}
 	if (j->phase == DELIVER)
 		return via_copy_deliver(&m->copy, j);
 	if (m->call && atomic_load(&m->call->handed_over)) {

@@ -5,14 +5,16 @@
 #include "base/size.h"
 #include "hypervisor/backup/bitmap.h"
 #include "hypervisor/migration/channels.h"
+#include "hypervisor/migration/migrate.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define SILENT_US (2 * HV_US_PER_S)
 #define FALLBACK_SILENT_S 60
-#define FIRST_PAUSE_MS 300 /* QEMU's default, which a former limit may have lowered */
+#define LEAD_MOST_MS 5000  /* a longer preparation has copied disks */
 #define LINK_RATES_LEAST 2 /* a shorter migration says little about the link */
 
 static atomic_int migrations;
@@ -24,7 +26,7 @@ void steer_count(int change)
 
 void steer_init(struct steering *s, const struct job *j)
 {
-	*s = (struct steering){.sent_us = mono_us()};
+	*s = (struct steering){.sent_us = mono_us(), .accepted_us = j->accepted_us};
 	s->may_be_capped = !j->clear_text && !*j->terms->target_tls12_file;
 	s->gives_up = j->terms->gives_up;
 	s->most_rate = j->terms->mib_per_s * HV_MIB;
@@ -95,32 +97,43 @@ static void keep_cap(virDomainPtr d, struct steering *s)
 		s->verdict = STEER_CAPPED;
 }
 
-void steer_first_pause(virDomainPtr d, struct steering *s)
+/* A pause above QEMU's default was somebody's choice. One that is `under_way` may have grown already. */
+static void set_first_pause(virDomainPtr d, struct steering *s, bool under_way)
 {
 	struct converge *c = &s->converge;
 	unsigned long long ms, wanted;
 
 	if (!c->max_pause_ms || virDomainMigrateGetMaxDowntime(d, &ms, 0) != 0)
 		return;
-	wanted = ms > FIRST_PAUSE_MS ? ms : FIRST_PAUSE_MS;
+	wanted = under_way || ms > PAUSE_USUAL_MS ? ms : PAUSE_FIRST_MS;
 	if (wanted > c->max_pause_ms)
 		wanted = c->max_pause_ms;
 	if (wanted == ms || virDomainMigrateSetMaxDowntime(d, wanted, 0) == 0)
 		c->pause_ms = (uint32_t)wanted;
 }
 
+void steer_first_pause(virDomainPtr d, struct steering *s)
+{
+	set_first_pause(d, s, false);
+}
+
 static void converge(virDomainPtr d, struct steering *s)
 {
 	const struct progress *p = &s->progress;
-	const struct converge_sample sample = {mono_ms(), p->pass, p->memory_sent,
-					       p->memory_remaining, (unsigned)p->throttle_percent};
+	const struct converge_sample sample = {mono_ms(),      p->pass,
+					       p->memory_sent, p->memory_remaining,
+					       p->dirty_per_s, (unsigned)p->throttle_percent};
 	struct converge *c = &s->converge;
 	uint32_t before_ms = c->pause_ms;
 
 	if (!before_ms) {
-		steer_first_pause(d, s);
+		set_first_pause(d, s, true);
 		return;
 	}
+	/* The next migration will take as long to send its first bytes, and must hear of this one first. */
+	if (!c->lead_ms && p->sent)
+		c->lead_ms = MIN((mono_us() - s->accepted_us) / HV_US_PER_MS + MIGRATE_PROGRESS_MS,
+				 LEAD_MOST_MS);
 	if (!converge_step(c, &sample) && s->gives_up)
 		s->verdict = STEER_TOO_BUSY;
 	if (c->stalls && p->memory_remaining > s->changed)
@@ -314,6 +327,7 @@ void steer_show(const struct steering *s, struct job *j)
 	if (s->gives_up) /* then the passes are bounded, and each leaves one fewer */
 		job_advanced(j, s->advanced_us);
 	j->figures = figures_of(s);
+	j->ending = converge_is_ending(&s->converge);
 	permille = (uint32_t)((p->total - p->remaining) * 999 / j->figures.total_bytes);
 	if (permille > j->permille || !p->memory_total)
 		j->permille = permille;

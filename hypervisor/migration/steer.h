@@ -41,7 +41,7 @@ struct steering {
 	uint64_t memory_bytes; /* the guest's; known only if disks are copied */
 	bool may_be_capped, gives_up;
 	uint64_t most_rate; /* the setting migration_bandwidth; 0: none */
-	uint64_t aborted_us, sent_us;
+	uint64_t accepted_us, aborted_us, sent_us;
 	uint64_t advanced_us; /* when QEMU last sent something, in a pass after the first */
 	uint64_t rate, rate_us,
 	    rate_sent;		       /* bytes a second, and where the next measurement begins */
@@ -51,9 +51,9 @@ struct steering {
 
 /* For each call to libvirt. */
 void steer_init(struct steering *s, const struct job *j);
-/* Counts the migrations that leave this host: +1 or -1. Any thread. */
+/* Counts the migrations that send from this host: +1 or -1. Any thread. */
 void steer_count(int change);
-/* Learns QEMU's allowed pause, and lowers it to the VM's limit. Before the call. Blocks. */
+/* Sets QEMU's allowed pause to the first one. Before the call. Blocks. */
 void steer_first_pause(virDomainPtr d, struct steering *s);
 
 /* Both block while libvirt clears up after a handover. */

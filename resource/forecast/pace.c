@@ -8,8 +8,10 @@
 #include "resource/state/migration_link.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #define LONGEST_US (86400 * HV_US_PER_S) /* a longer time is a leap of the cluster's clock */
+#define MIGRATION_FIXED_US HV_US_PER_S	 /* unless a whole migration has taken less */
 
 static const uint64_t usual_us[PACE_COUNT] = {
     [PACE_FENCE] = 5 * HV_US_PER_S,    [PACE_START] = 2 * HV_US_PER_S,
@@ -65,7 +67,7 @@ static void add_failover(struct pace *p, const struct failover *f)
 
 void pace_measure(const struct cluster *c, struct pace *ret)
 {
-	*ret = (struct pace){0};
+	*ret = (struct pace){.migration_fixed_us = MIGRATION_FIXED_US};
 	for (size_t i = 0; i < cluster_failover_count(c); i++)
 		add_failover(ret, cluster_failover_at(c, i));
 	for (size_t i = 0; i < cluster_op_count(c); i++) {
@@ -73,6 +75,10 @@ void pace_measure(const struct cluster *c, struct pace *ret)
 
 		if (op->state == OP_DONE && kind_of(op) != PACE_OTHER)
 			add(ret, kind_of(op), op->began_us, op->ended_us, units_of(c, op));
+		if (op->state == OP_DONE && op->kind == OP_VM_MIGRATE &&
+		    op->ended_us > op->began_us)
+			ret->migration_fixed_us =
+			    MIN(ret->migration_fixed_us, op->ended_us - op->began_us);
 	}
 }
 
@@ -103,14 +109,28 @@ uint64_t pace_bytes_per_s(const struct cluster *c, const struct node *source, ui
 	return rate > 1024 ? rate : 1024;
 }
 
-/* All of the VM's memory once, on its share of the link. Short migrations say nothing about the link. */
+static uint64_t sending_us(const struct cluster *c, const struct operation *op, uint32_t sharers)
+{
+	return units_of(c, op) *
+	       (HV_MIB * HV_US_PER_S / pace_bytes_per_s(c, cluster_node(c, op->node), sharers));
+}
+
+/*
+ * All of the VM's memory once, on its share of the link. Short migrations say nothing about the link. While one is
+ * prepared, the others use its share, so the fixed time adds less to all but the first ones.
+ */
 static uint64_t migration_us(struct pace *p, const struct cluster *c, const struct operation *op)
 {
 	const struct node *source = cluster_node(c, op->node);
+	const uint64_t alone_us = sending_us(c, op, 1),
+		       shared_us = sending_us(c, op, source->migrations_running);
 
 	p->guessed |= !link_bytes_per_s(c, source);
-	return units_of(c, op) *
-	       (HV_MIB * HV_US_PER_S / pace_bytes_per_s(c, source, source->migrations_running));
+	if (!p->line_began_us)
+		p->line_began_us = cluster_now_us(c);
+	if (p->line_began_us == cluster_now_us(c) || !migration_goes_ahead(c))
+		return shared_us + p->migration_fixed_us;
+	return MAX(shared_us, alone_us + p->migration_fixed_us);
 }
 
 /* An outage of the network and failing devices are waited for first, and that time counts. */

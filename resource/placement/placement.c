@@ -7,6 +7,7 @@
 #include "resource/placement/rule.h"
 #include "resource/placement/storage.h"
 #include "resource/state/level.h"
+#include "resource/state/migration_link.h"
 #include "resource/state/vm_memory.h"
 
 /* ---- filter */
@@ -323,8 +324,7 @@ static enum fit fit_if_able(const struct cluster *c, const struct vm *vm, const 
 		return FIT_AVOIDED;
 	if (migrate ? vm->retry_us && vm_refused(vm, n->id) : avoided(vm, n->id))
 		return FIT_AVOIDED;
-	if (migrate ? n->migrations_running >= c->tuning.migrate_parallel
-		    : n->starts_running >= c->tuning.start_parallel)
+	if (migrate ? !migration_slot_is_free(c, n) : n->starts_running >= c->tuning.start_parallel)
 		return FIT_BUSY;
 	return storage_awaited(c, vm, n) || local_host_is_busy(c, vm, n) ? FIT_BUSY : FIT_OK;
 }

@@ -86,6 +86,7 @@ enum { REQ_COUNT = VM_REQUEST_LIST(X) };
 #undef X
 #define OP_F_READ_ONLY 0x40000 /* TASK_STEP: its host need not be fenced for it */
 #define OP_F_VACANT 0x20000    /* FENCE: nothing is done, since the victim runs nothing */
+#define OP_F_ENDING 0x100      /* VM_MIGRATE: it has nearly sent its guest (migration_link.h) */
 #define OP_F_SAVE 0x80000      /* VM_REQUEST to migrate: by save and restore */
 #define OP_F_ASKED 0x4000000   /* FENCE, POWER_ON: for an administrator (power_on.h) */
 #define OP_F_BALANCE 0x8000000 /* VM_REQUEST to migrate: a step of balance */

@@ -474,6 +474,15 @@ static bool op_is_stale(const struct operation *op, const struct vm *vm)
 	return op->kind == OP_VM_DESTROY && (!vm || vm->op != op->id);
 }
 
+static void count_migration(struct node *n, const struct operation *op, int sign)
+{
+	if (!n || op->kind != OP_VM_MIGRATE)
+		return;
+	count(&n->migrations_running, sign);
+	if (op->flags & OP_F_ENDING)
+		count(&n->migrations_ending, sign);
+}
+
 /* Books of a running operation, kept in (+1) or taken out (-1). */
 void op_index(struct cluster *c, struct operation *op, int sign)
 {
@@ -505,10 +514,8 @@ void op_index(struct cluster *c, struct operation *op, int sign)
 		count(&n->nfs_releases, sign);
 	if (op->kind == OP_VM_START && n)
 		count(&n->starts_running, sign);
-	if (op->kind == OP_VM_MIGRATE && n)
-		count(&n->migrations_running, sign);
-	if (op->kind == OP_VM_MIGRATE && target)
-		count(&target->migrations_running, sign);
+	count_migration(n, op, sign);
+	count_migration(target, op, sign);
 	if (op->kind == OP_VM_REQUEST && op->deadline_us)
 		sign > 0 ? set_add(&c->due, op) : set_remove(&c->due, op);
 	if (op->kind == OP_VM_REQUEST && vm) {

@@ -56,6 +56,7 @@ struct tuning {
 	uint32_t network_outage_ms;
 	uint64_t copy_replace_us, last_round_us;
 	unsigned quorum_loss; /* as in its setting's list of words */
+	bool migrate_ahead;
 	uint32_t start_parallel, migrate_parallel, stop_timeout_s, start_timeout_s,
 	    migrate_timeout_s, fence_timeout_s, drain_tries;
 };

@@ -220,6 +220,7 @@
 	X(RULE_WORDS, 20, "a firewall group's blocks, defaults, networks and new words")           \
 	X(PEER_PLACES, 20, "a firewall's peer is a network and an address")                        \
 	X(DRAIN_CLAIMS, 20, "a drain waits until the host holds nothing on a shared LUN")          \
+	X(MIGRATE_AHEAD, 20, "a drain prepares the next VM while the former ones finish")          \
 	X(RECOVERY_DEADLINE, 20, "a recovery whose list never arrives ends")                       \
 	X(TRASH, 19, "the trash")                                                                  \
 	X(WHOLE_UNDO, 20, "'trash restore --swap' and '--start', and the return of a VM's ties")   \

@@ -3,6 +3,7 @@
 
 #include "base/subnet.h"
 #include "resource/state/cluster_priv.h"
+#include "resource/state/level.h"
 
 static char *address_of(const struct node *n, const char *subnet)
 {
@@ -39,4 +40,37 @@ const struct node *migration_setting_refuser(const struct cluster *c, const char
 uint32_t migration_mib_per_s(const struct cluster *c)
 {
 	return c->tuning.migration_mib_per_s;
+}
+
+bool migration_goes_ahead(const struct cluster *c)
+{
+	return c->tuning.migrate_ahead && gate_open(c, GATE_MIGRATE_AHEAD);
+}
+
+bool migration_slot_is_free(const struct cluster *c, const struct node *n)
+{
+	return n->migrations_running < c->tuning.migrate_parallel ||
+	       (n->migrations_running == c->tuning.migrate_parallel &&
+		n->migrations_ending == n->migrations_running && migration_goes_ahead(c));
+}
+
+bool migration_end_is_awaited(const struct cluster *c, const struct operation *op)
+{
+	const struct node *n = cluster_node(c, op->node);
+
+	return n && (n->admin == NODE_DRAINING || n->going) &&
+	       n->owned.count > n->migrations_running && migration_goes_ahead(c);
+}
+
+void migration_note_ending(struct cluster *c, hv_node_id proposer, const Hv__MigrationEnding *ev)
+{
+	struct operation *op = op_get(c, ev->op);
+
+	if (!op || op->kind != OP_VM_MIGRATE || op->state != OP_RUNNING || op->node != proposer ||
+	    !gate_open(c, GATE_MIGRATE_AHEAD))
+		return;
+	op_index(c, op, -1);
+	op->flags = ev->ending ? op->flags | OP_F_ENDING : op->flags & ~(uint32_t)OP_F_ENDING;
+	op_index(c, op, +1);
+	op_touch(c, op);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * migration_link.h - the network and the bandwidth for memory, disks and copies that go from one host
+ * migration_link.h - the network, the bandwidth and the slots for memory, disks and copies that go from one host
  * to another.
  *
  * PURE. The hosts' addresses are not in the digest, so no decision of the brain may depend on them.
@@ -21,5 +21,16 @@ const struct node *migration_setting_refuser(const struct cluster *c, const char
 					     const char *value);
 /* For each migration; 0: no limit. */
 uint32_t migration_mib_per_s(const struct cluster *c);
+
+/*
+ * A host takes part in migrate_parallel migrations. Preparing one leaves the line idle, so with migrate_ahead one more may
+ * begin when all others have nearly sent their guests.
+ */
+bool migration_slot_is_free(const struct cluster *c, const struct node *n);
+bool migration_goes_ahead(const struct cluster *c);
+/* Should the source of this migration say when it has nearly ended? Only a host that sends all its VMs away does. */
+bool migration_end_is_awaited(const struct cluster *c, const struct operation *op);
+/* For the brain. */
+void migration_note_ending(struct cluster *c, hv_node_id proposer, const Hv__MigrationEnding *ev);
 
 #endif

@@ -282,7 +282,7 @@ struct node {
 	uint32_t reservations;		     /* of vm_count: VMs that wait to start here */
 	uint64_t vms_load_cpu, vms_load_mib; /* what those VMs use */
 	uint32_t starts_running;
-	uint32_t migrations_running;	 /* counted at both ends */
+	uint32_t migrations_running, migrations_ending; /* counted at both ends */
 	uint32_t stale_ops;		 /* copies that may be here and are to be destroyed */
 	uint64_t stale_mem_mib;		 /* what they hold until then */
 	uint32_t task_steps;		 /* steps of VM tasks that may be writing here */

@@ -101,6 +101,10 @@ static const struct setting table[] = {
     NUMBER(manager_grace_ms, "10000", 0, 3600000,
 	   "how long clusterd on a host may be gone while corosync still sees the host, before it "
 	   "is fenced, unless its probes are heard (apart_limit_s)"),
+    {{"migrate_ahead", "auto",
+      "a drain prepares one more VM while its migrations send their last seconds; auto: unless "
+      "migrate_parallel is set: auto, off, on"},
+     {.words = "auto, off, on", .level = 20}},
     NUMBER(migrate_parallel, "2", 1, 64, "how many migrations a host takes part in at a time"),
     {{"migration_bandwidth", "off",
       "the most that one migration sends in a second: a size with a unit, 1M to 1T, or off"},
@@ -350,6 +354,9 @@ void settings_load(struct cluster *c)
 	    .start_parallel = (uint32_t)number(c, "start_parallel"),
 	    .migration_mib_per_s = (uint32_t)number(c, "migration_bandwidth"),
 	    .migrate_parallel = (uint32_t)number(c, "migrate_parallel"),
+	    .migrate_ahead = word_is(c, "migrate_ahead", "auto")
+				 ? !cluster_setting_is_set(c, "migrate_parallel")
+				 : word_is(c, "migrate_ahead", "on"),
 	    .stop_timeout_s = (uint32_t)number(c, "stop_timeout_s"),
 	    .start_timeout_s = (uint32_t)number(c, "start_timeout_s"),
 	    .migrate_timeout_s = (uint32_t)number(c, "migrate_timeout_s"),

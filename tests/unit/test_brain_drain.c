@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Drains: in what order, what holds them, and what ends them. */
+#include "resource/state/level.h"
+#include "resource/state/migration_link.h"
 #include "tests/unit/brain_world.h"
 
 #include <criterion/criterion.h>
@@ -262,4 +264,75 @@ Test(brain_drain, balance_tries_another_node)
 		tick(w, 11000);
 	cr_assert_eq(vm(w, "web1")->target, 3);
 	world_free(w);
+}
+
+/* ---- the next VM is prepared while the former ones finish */
+
+static void say_ending(struct world *w, const char *name, hv_node_id proposer, bool ending)
+{
+	Hv__MigrationEnding body = HV__MIGRATION_ENDING__INIT;
+	Hv__Event ev = HV__EVENT__INIT;
+
+	body.op = vm_op(w, name)->id;
+	body.ending = ending;
+	ev.body_case = HV__EVENT__BODY_MIGRATION_ENDING;
+	ev.migration_ending = &body;
+	step(w, &ev, proposer);
+}
+
+static struct world *draining_five(struct world *w)
+{
+	for (char name[] = "a"; *name <= 'e'; ++*name)
+		running_vm(w, name, 1);
+	node_drain(w, "host1");
+	return w;
+}
+
+Test(brain_drain, one_more_migration_begins_when_all_others_are_ending)
+{
+	struct world *w = draining_five(world_new(2));
+
+	cr_expect(migration_end_is_awaited(w->c, vm_op(w, "a")));
+	say_ending(w, "a", 1, true);
+	say_ending(w, "b", 2, true); /* only the source knows */
+	assert_vm(w, "c", VM_RUNNING, 1);
+
+	say_ending(w, "b", 1, true);
+	assert_vm(w, "c", VM_MIGRATING, 1);
+	say_ending(w, "c", 1, true);
+	assert_vm(w, "d", VM_RUNNING, 1);
+
+	say_ending(w, "c", 1, false); /* its guest is busy */
+	result(w, "a", HV_OK, ABSENT);
+	assert_vm(w, "d", VM_RUNNING, 1);
+	all_succeed(w);
+	cr_expect_eq(node(w, 1)->admin, NODE_MAINTENANCE);
+	cr_expect(!node(w, 1)->migrations_ending && !node(w, 2)->migrations_ending);
+	world_free(w);
+}
+
+Test(brain_drain, a_limit_that_was_set_stays_strict_unless_migrate_ahead_is_on)
+{
+	static const struct {
+		uint32_t level;
+		const char *parallel, *ahead;
+		bool goes_ahead;
+	} cases[] = {{HV_LEVEL, "2", "auto", false},
+		     {HV_LEVEL, "2", "on", true},
+		     {HV_LEVEL, "", "off", false},
+		     {19, "", "", false}};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct world *w = world_of_level(2, cases[i].level);
+
+		set(w, "migrate_parallel", cases[i].parallel);
+		set(w, "migrate_ahead", cases[i].ahead);
+		draining_five(w);
+		cr_expect_eq(migration_end_is_awaited(w->c, vm_op(w, "a")), cases[i].goes_ahead,
+			     "%zu", i);
+		say_ending(w, "a", 1, true);
+		say_ending(w, "b", 1, true);
+		cr_expect_eq(vm(w, "c")->state == VM_MIGRATING, cases[i].goes_ahead, "%zu", i);
+		world_free(w);
+	}
 }

@@ -196,6 +196,23 @@ static void some_guest(struct chaos *x)
 	step(x->w, &ev, body.node ? body.node : 1);
 }
 
+static void migrations_are_ending(struct chaos *x)
+{
+	for (size_t i = 0; i < cluster_op_count(x->w->c); i++) {
+		const struct operation *op = cluster_op_at(x->w->c, i);
+		Hv__MigrationEnding body = HV__MIGRATION_ENDING__INIT;
+		Hv__Event ev = HV__EVENT__INIT;
+
+		if (op->kind != OP_VM_MIGRATE || op->state != OP_RUNNING)
+			continue;
+		body.op = op->id;
+		body.ending = cluster_index(x->w->c) % 8;
+		ev.body_case = HV__EVENT__BODY_MIGRATION_ENDING;
+		ev.migration_ending = &body;
+		step(x->w, &ev, op->node);
+	}
+}
+
 static void some_event(struct chaos *x)
 {
 	unsigned what = upto(x, 100);
@@ -211,8 +228,10 @@ static void some_event(struct chaos *x)
 		health(x->w, 1 + upto(x, NODES), upto(x, 3));
 	else if (what < 36)
 		tick(x->w, upto(x, 20000));
-	else if (what < 42)
+	else if (what < 41)
 		some_guest(x);
+	else if (what < 42)
+		migrations_are_ending(x);
 	else if (what < 70)
 		some_result(x, upto(x, 3));
 	else

@@ -197,7 +197,7 @@ static bool is_about_vms(const struct cluster *c, const Hv__Event *ev)
 	       body == HV__EVENT__BODY_VM_OBSERVED || body == HV__EVENT__BODY_VMS_ABSENT ||
 	       body == HV__EVENT__BODY_GUEST_HEALTH || body == HV__EVENT__BODY_VM_DEFINITION ||
 	       body == HV__EVENT__BODY_LOAD_REPORT || body == HV__EVENT__BODY_FITNESS_SEEN ||
-	       body == HV__EVENT__BODY_ALERT_RESULT;
+	       body == HV__EVENT__BODY_ALERT_RESULT || body == HV__EVENT__BODY_MIGRATION_ENDING;
 }
 
 void backups_settle(struct cluster *c, const Hv__Event *ev)

@@ -12,6 +12,7 @@
 #include "resource/placement/rule.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
+#include "resource/state/migration_link.h"
 #include "resource/state/operation.h"
 
 #include <stdio.h>
@@ -199,10 +200,9 @@ static bool drain_move(struct cluster *c, struct node *n)
 	/* A backup that reads a VM which cannot leave must not hide that. */
 	bool moving = n->incoming.count || n->task_steps || (node_has_steps(n) && !n->owned.count);
 
-	if (n->migrations_running >= c->tuning.migrate_parallel)
+	if (!migration_slot_is_free(c, n))
 		return true;
-	for (size_t i = 0;
-	     i < n->by_rank.count && n->migrations_running < c->tuning.migrate_parallel; i++) {
+	for (size_t i = 0; i < n->by_rank.count && migration_slot_is_free(c, n); i++) {
 		_cleanup_free_ char *why = NULL;
 		enum drain_item item = drain_item(c, n, n->by_rank.items[i], &why);
 

@@ -13,6 +13,7 @@
 #include "resource/state/failover.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
+#include "resource/state/migration_link.h"
 #include "resource/state/operation.h"
 
 #include <stdio.h>
@@ -273,7 +274,7 @@ static enum drain_item leave_one(struct cluster *c, struct node *n, struct vm *v
 	if (!live || !vm->live_migration)
 		return shut_down(c, n, vm, ret_why);
 	item = drain_item(c, n, vm, ret_why);
-	if (item == ITEM_READY && n->migrations_running < c->tuning.migrate_parallel)
+	if (item == ITEM_READY && migration_slot_is_free(c, n))
 		drain_one(c, n, vm, n->leaving_op, why);
 	/* It cannot go: shut down in order is better than losing power. */
 	return item == ITEM_STUCK ? shut_down(c, n, vm, ret_why) : item;
