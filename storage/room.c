@@ -127,6 +127,13 @@ bool path_space(const char *path, struct space *ret)
 	return true;
 }
 
+bool path_is_read_only(const char *path)
+{
+	struct statvfs fs;
+
+	return statvfs(path, &fs) == 0 && (fs.f_flag & ST_RDONLY);
+}
+
 uint64_t path_usable_bytes(const char *path)
 {
 	struct statvfs fs;

@@ -40,5 +40,7 @@ uint64_t path_usable_bytes(const char *path);
 bool path_space(const char *path, struct space *ret);
 /* room_lack() there. NULL also after an error, which the write itself reports. */
 char *path_lacks_room(const char *path, uint64_t bytes, enum room_use use);
+/* As path_space() says, without its look at the trash. */
+bool path_is_read_only(const char *path);
 
 #endif

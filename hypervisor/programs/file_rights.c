@@ -92,12 +92,11 @@ static bool is_denied(const char *path, int mode)
 static bool is_read_only(const char *path, const struct stat *st)
 {
 	_cleanup_free_ char *flag = NULL;
-	struct space space;
 	bool read_only;
 	FILE *f;
 
 	if (S_ISREG(st->st_mode) || S_ISDIR(st->st_mode))
-		return path_space(path, &space) && space.read_only;
+		return path_is_read_only(path);
 	flag = hv_xasprintf("/sys/dev/block/%u:%u/ro", major(st->st_rdev), minor(st->st_rdev));
 	f = S_ISBLK(st->st_mode) ? fopen(flag, "re") : NULL;
 	read_only = f && fgetc(f) == '1';

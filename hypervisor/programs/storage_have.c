@@ -3,7 +3,6 @@
 #include "hypervisor/programs/storage_probe.h"
 
 #include "hypervisor/definition/original_stamp.h"
-#include "hypervisor/programs/file_rights.h"
 #include "hypervisor/storage/file_use.h"
 #include "hypervisor/storage/image.h"
 #include "proto/phrases.h"
@@ -151,9 +150,18 @@ static bool has_letter(const char *use, const char *letter)
 	return memchr(use, *letter, strcspn(use, USE_AS));
 }
 
-char *path_lack(const char *root, const char *letters, const char *path, uint32_t *ret_codes)
+static struct qemu_user user_of(struct path_user *known, const char *letters)
 {
-	const char *label = strstr(letters, USE_AS);
+	const char *as = strstr(letters, USE_AS), *label = as ? as + 1 : "";
+
+	if (!known->label || strcmp(known->label, label) != 0)
+		qemu_user_read(known->root, label, &known->user);
+	known->label = label;
+	return known->user;
+}
+
+char *path_lack(struct path_user *known, const char *letters, const char *path, uint32_t *ret_codes)
+{
 	struct qemu_user user = {0};
 	const struct use use = {.user = has_letter(letters, USE_QEMU) ? &user : NULL,
 				.writes = has_letter(letters, USE_WRITE),
@@ -164,7 +172,7 @@ char *path_lack(const char *root, const char *letters, const char *path, uint32_
 
 	*ret_codes = 0;
 	if (use.user) {
-		qemu_user_read(root, label ? label + 1 : NULL, &user);
+		user = user_of(known, letters);
 		user.gets_files &= !has_letter(letters, USE_OWNER);
 	}
 	obstacle = lack_file(&use, path, use.writes);

@@ -183,9 +183,11 @@ static int probe_exists(const char *path)
 
 static int probe_many(int argc, char **argv, bool with_faults)
 {
+	struct path_user known = {.root = ""};
+
 	for (int i = 0; i + 1 < argc; i += 2) {
 		uint32_t codes;
-		_cleanup_free_ char *obstacle = path_lack("", argv[i], argv[i + 1], &codes);
+		_cleanup_free_ char *obstacle = path_lack(&known, argv[i], argv[i + 1], &codes);
 
 		if (with_faults)
 			printf("%u ", codes);

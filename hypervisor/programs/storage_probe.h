@@ -3,6 +3,7 @@
 #ifndef HV_HYPERVISOR_PROGRAMS_STORAGE_PROBE_H
 #define HV_HYPERVISOR_PROGRAMS_STORAGE_PROBE_H
 
+#include "hypervisor/programs/file_rights.h"
 #include "storage/probe.h"
 
 #include <stdint.h>
@@ -14,11 +15,18 @@ int path_locked(const char *path, int flags);
 
 /* storage_have.c: the end of a sentence about the path, malloc'ed; NULL: no obstacle. */
 char *path_missing(const char *path);
+/* QEMU's user, who is looked up once for many paths, since that may ask a directory. */
+struct path_user {
+	const char *root;  /* qemu.conf is read below it */
+	const char *label; /* of `user`, borrowed from the letters; NULL: nobody was looked up */
+	struct qemu_user user;
+};
 /*
- * `letters`: file_use.h. qemu.conf is read below `root`. *ret_codes: proto/code_list.h, and only
+ * `letters`: file_use.h. *ret_codes: proto/code_list.h, and only
  * CODE_CHANGED for a changed original that is otherwise sound.
  */
-char *path_lack(const char *root, const char *letters, const char *path, uint32_t *ret_codes);
+char *path_lack(struct path_user *known, const char *letters, const char *path,
+		uint32_t *ret_codes);
 
 /* storage_locks.c: prints nothing unless the place is on NFS. */
 void nfs_print_sight(const char *place);

@@ -50,7 +50,8 @@ static void expect(const char *use, const char *file, const char *words)
 {
 	_cleanup_free_ char *path = hv_xasprintf("%s/%s", folder, file);
 	uid_t before = geteuid();
-	_cleanup_free_ char *obstacle = path_lack(folder, use, path, &codes);
+	_cleanup_free_ char *obstacle =
+	    path_lack(&(struct path_user){.root = folder}, use, path, &codes);
 
 	cr_assert_eq(geteuid(), before);
 	cr_assert(words ? obstacle && strstr(obstacle, words) : !obstacle, "%s as '%s': %s", file,
