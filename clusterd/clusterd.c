@@ -360,6 +360,7 @@ static void stop(struct clusterd *d)
 	executor_free(d->executor);
 	kept_cache_done(kept_cache_main());
 	firmware_list_done(&d->firmware);
+	firewall_mirror_forget(&d->firewall);
 	record_keeper_free(d->records);
 	alert_service_free(d->alerts);
 	original_mover_done(&d->original_mover);

@@ -18,7 +18,7 @@ static void on_hv_up(void *user)
 	if (d->executor)
 		executor_hypervisor_up(d->executor);
 	watchlist_forget(d->watchlist);
-	d->firewall = (struct firewall_mirror){0};
+	firewall_mirror_forget(&d->firewall);
 	d->dhcp = (struct dhcp_mirror){0};
 	fitness_mirror_forget(d->fitness);
 	replica_service_forget(d->replicas);
@@ -44,6 +44,7 @@ static void on_progress(struct clusterd *d, const Hv__HvProgress *p)
 
 	if (!d->driver || !executor_knows(d->executor, p->id))
 		return;
+	executor_progress(d->executor, driver_cluster(d->driver), p);
 	g.op = p->id;
 	g.permille = p->permille;
 	g.advanced = p->advanced;

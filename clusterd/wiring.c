@@ -152,11 +152,13 @@ struct record_keeper *clusterd_record_keeper_new(struct clusterd *d)
 	return record_keeper_new(d->loop, program, wake, d);
 }
 
-static uint64_t held_for_record(void *user, const struct operation *op)
+static uint64_t job_held(void *user, const struct operation *op)
 {
 	struct clusterd *d = user;
 	const struct record_moment m = clusterd_record_moment(d);
 
+	if (firewall_mirror_is_busy(&d->firewall))
+		return mono_us() + 1;
 	return record_keeper_holds(d->records, &m, op);
 }
 
@@ -661,7 +663,7 @@ const struct executor_ops clusterd_executor_ops = {
     .wake = wake,
     .xml = vm_xml,
     .question = ask_need,
-    .held = held_for_record,
+    .held = job_held,
     .hears = clusterd_host_lives,
     .won = clusterd_witness_won,
 };

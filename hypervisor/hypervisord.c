@@ -18,6 +18,7 @@
 #include "base/condition.h"
 #include "hypervisor/archive/archive.h"
 #include "hypervisor/backup/backup.h"
+#include "hypervisor/compat/accepted.h"
 #include "hypervisor/compat/fitness_watch.h"
 #include "hypervisor/compat/target.h"
 #include "hypervisor/conn.h"
@@ -518,17 +519,32 @@ static void take_storages(struct hypervisord *h, const Hv__HvRequest *r)
 	}
 }
 
-static void take_firewall(struct hypervisord *h, const Hv__HvFirewall *wanted)
+/* `uuid` NULL: any VM. */
+static void on_filtered(struct hypervisord *h, const char *uuid)
 {
-	firewall_want(wanted);
-	filter_survey_soon(h->conn, NULL);
-	fitness_watch_firewall_changed(h->fitness);
+	filter_survey_soon(h->conn, uuid);
+	fitness_watch_firewall_changed(h->fitness, uuid);
+}
+
+static void take_firewall(struct hypervisord *h, const Hv__HvRequest *r)
+{
+	_cleanup_(firewall_news_done) struct firewall_news news = {0};
+
+	if (r->body_case == HV__HV_REQUEST__BODY_FIREWALL)
+		firewall_want(r->firewall);
+	if (r->body_case == HV__HV_REQUEST__BODY_FIREWALL ||
+	    firewall_take_change(r->firewall_change, &news))
+		on_filtered(h, NULL);
+	else
+		for (size_t i = 0; i < news.n_flipped; i++)
+			on_filtered(h, news.flipped[i]);
 }
 
 static void take_networks(struct hypervisord *h, const Hv__HvRequest *r)
 {
-	if (r->body_case == HV__HV_REQUEST__BODY_FIREWALL)
-		take_firewall(h, r->firewall);
+	if (r->body_case == HV__HV_REQUEST__BODY_FIREWALL ||
+	    r->body_case == HV__HV_REQUEST__BODY_FIREWALL_CHANGE)
+		take_firewall(h, r);
 	else if (r->body_case == HV__HV_REQUEST__BODY_FIREWALL_INDEX)
 		firewall_is_of(r->firewall_index);
 	else if (r->body_case == HV__HV_REQUEST__BODY_DHCP)
@@ -568,6 +584,7 @@ static void on_request(const Hv__HvRequest *r, void *user)
 	case HV__HV_REQUEST__BODY_NETWORKS:
 	case HV__HV_REQUEST__BODY_DHCP:
 	case HV__HV_REQUEST__BODY_FIREWALL:
+	case HV__HV_REQUEST__BODY_FIREWALL_CHANGE:
 	case HV__HV_REQUEST__BODY_FIREWALL_INDEX:
 		take_networks(h, r);
 		break;
@@ -679,6 +696,7 @@ static const char *compose(struct hypervisord *h)
 	add_signals(h);
 	open_register(h);
 	firewall_init(h->opt.run_dir);
+	accepted_init(h->opt.run_dir);
 	migrate_init(wake_from_thread);
 	via_copy_init(h->opt.uri, h->opt.run_dir);
 	vm_files_init(h->opt.state_dir);

@@ -35,10 +35,25 @@ static int by_text(const void *a, const void *b)
 	return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
+struct peer_list firewall_peer_list(Hv__FilterPeer *peer, unsigned number)
+{
+#define LIST(name) {&peer->name, &peer->n_##name}
+	const struct peer_list all[PEER_LISTS] = {
+	    LIST(macs),	  LIST(addresses), LIST(banned_macs), LIST(banned_addresses),
+	    LIST(placed), LIST(routed),	   LIST(subnets)};
+#undef LIST
+
+	return all[number];
+}
+
 void firewall_peer_sort(Hv__FilterPeer *peer)
 {
-	if (peer->n_placed)
-		qsort(peer->placed, peer->n_placed, sizeof(*peer->placed), by_text);
+	for (unsigned i = 0; i < PEER_LISTS; i++) {
+		const struct peer_list list = firewall_peer_list(peer, i);
+
+		if (*list.count)
+			qsort(*list.at, *list.count, sizeof(char *), by_text);
+	}
 }
 
 /* Digits and colons have the bit of small letters already. */

@@ -13,6 +13,13 @@ const Hv__FilterPeer *firewall_peer(const Hv__FilterPolicy *policy, const char *
 const Hv__FilterPeer *firewall_bridge_peer(const Hv__FilterPolicy *policy, const char *bridge);
 /* The addresses in `placed` that are on this bridge. */
 struct rule_texts firewall_peer_placed(const Hv__FilterPeer *peer, const char *bridge);
+/* A peer's lists of texts, by their number. Each ascends in an HvFirewall. */
+#define PEER_LISTS 7
+struct peer_list {
+	char ***at;
+	size_t *count;
+};
+struct peer_list firewall_peer_list(Hv__FilterPeer *peer, unsigned number);
 void firewall_peer_sort(Hv__FilterPeer *peer);
 
 /* The port of one of the VM's NICs, without a tap. `vm` may be NULL. The caller frees. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Makes HvFirewall from the state. */
-#include "clusterd/firewall/mirror.h"
+#include "clusterd/firewall/message.h"
+
 #include "clusterd/firewall/peers.h"
 #include "proto/firewall_judge.h"
 #include "proto/message.h"
@@ -123,8 +123,8 @@ static Hv__FilterVm *filter_of(const struct vm *vm, const struct name_list *grou
 	return f;
 }
 
-static void add_vm(const struct cluster *c, const struct kept_cache *kept, const struct vm *vm,
-		   Hv__HvFirewall *m, struct set *peers)
+static Hv__FilterVm *filter_and_peers(const struct cluster *c, const struct kept_cache *kept,
+				      const struct vm *vm, struct set *peers)
 {
 	_cleanup_name_list_ struct name_list groups =
 	    vm->firewall_hash ? firewall_groups_of(c, vm) : (struct name_list){0};
@@ -132,9 +132,15 @@ static void add_vm(const struct cluster *c, const struct kept_cache *kept, const
 
 	if (!vm_facts_read(c, kept, vm, &facts))
 		name_list_add(&groups, FIREWALL_UNKNOWN);
-	if (groups.count || facts.guards.other.guards)
-		m->vms[m->n_vms++] = filter_of(vm, &groups, &facts);
 	peers_add_vm(peers, vm, &facts, &groups);
+	return groups.count || facts.guards.other.guards ? filter_of(vm, &groups, &facts) : NULL;
+}
+
+/* Adds it to the peers. NULL: it is not filtered. */
+static Hv__FilterVm *add_vm(const struct cluster *c, const struct kept_cache *kept,
+			    const struct vm *vm, struct set *peers)
+{
+	return kept || vm->firewall_hash ? filter_and_peers(c, kept, vm, peers) : NULL;
 }
 
 static int by_uuid(const void *a, const void *b)
@@ -158,22 +164,53 @@ static Hv__FilterGroup *group_of(const struct cluster *c, const struct firewall_
 	return group;
 }
 
-Hv__HvFirewall *firewall_message(const struct cluster *c, const struct kept_cache *kept)
+Hv__FilterPolicy *firewall_groups_message(const struct cluster *c)
 {
 	const struct firewall *all = cluster_firewall(c);
+	Hv__FilterPolicy *policy = MESSAGE_NEW(filter_policy);
+
+	for (size_t i = 0; i < all->n_groups; i++)
+		MESSAGE_APPEND(policy, groups, group_of(c, &all->groups[i]));
+	return policy;
+}
+
+Hv__HvFirewall *firewall_message(const struct cluster *c, const struct kept_cache *kept)
+{
 	const bool needs_nics = firewall_needs_nics(c);
 	Hv__HvFirewall *m = MESSAGE_NEW(hv_firewall);
 	struct set peers;
 
 	peers_begin(&peers);
-	m->policy = MESSAGE_NEW(filter_policy);
-	for (size_t i = 0; i < all->n_groups; i++)
-		MESSAGE_APPEND(m->policy, groups, group_of(c, &all->groups[i]));
+	m->policy = firewall_groups_message(c);
 	m->vms = hv_xcalloc(cluster_vm_count(c) + 1, sizeof(*m->vms));
-	for (size_t i = 0; i < cluster_vm_count(c); i++)
-		if (needs_nics || cluster_vm_at(c, i)->firewall_hash)
-			add_vm(c, needs_nics ? kept : NULL, cluster_vm_at(c, i), m, &peers);
+	for (size_t i = 0; i < cluster_vm_count(c); i++) {
+		m->vms[m->n_vms] = add_vm(c, needs_nics ? kept : NULL, cluster_vm_at(c, i), &peers);
+		m->n_vms += m->vms[m->n_vms] != NULL;
+	}
 	qsort(m->vms, m->n_vms, sizeof(*m->vms), by_uuid);
 	peers_finish(&peers, c, m->policy);
 	return m;
+}
+
+Hv__FilterShare *firewall_share(const struct cluster *c, const struct kept_cache *kept,
+				const char *uuid)
+{
+	const struct vm *vm = *uuid ? cluster_vm(c, uuid) : NULL;
+	Hv__FilterShare *share = MESSAGE_NEW(filter_share);
+	Hv__FilterPolicy own = HV__FILTER_POLICY__INIT;
+	struct set peers;
+
+	share->uuid = hv_xstrdup(uuid);
+	peers_begin(&peers);
+	share->vm = vm ? add_vm(c, kept, vm, &peers) : NULL;
+	peers_finish(&peers, *uuid ? NULL : c, &own);
+	share->peers = own.peers;
+	share->n_peers = own.n_peers;
+	if (!share->vm)
+		return share;
+	for (size_t i = 0; i < share->vm->n_groups; i++)
+		MESSAGE_APPEND(share, groups,
+			       hv_xstrdup(cluster_firewall(c)->groups[share->vm->groups[i]].name));
+	share->vm->n_groups = 0;
+	return share;
 }

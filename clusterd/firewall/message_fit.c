@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Keeps HvFirewall within one frame. The rules and all VMs' UUIDs always fit. */
-#include "clusterd/firewall/mirror.h"
+#include "clusterd/firewall/message.h"
 #include "proto/message.h"
 #include "resource/state/firewall.h"
 

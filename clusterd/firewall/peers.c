@@ -144,15 +144,23 @@ static void add_subnet(Hv__FilterPeer *bridge, const struct subnet *s)
 
 void peers_finish(struct set *peers, const struct cluster *c, Hv__FilterPolicy *policy)
 {
-	for (size_t i = 0; i < cluster_network_count(c); i++) {
+	for (size_t i = 0; c && i < cluster_network_count(c); i++) {
 		const struct network *net = cluster_network_at(c, i);
 
 		for (size_t k = 0; k < net->subnets.n_of; k++)
 			add_subnet(peer_of_bridge(peers, net->bridge), &net->subnets.of[k]);
 	}
 	for (size_t i = 0; i < peers->count; i++) {
-		firewall_peer_sort(peers->items[i]);
-		MESSAGE_APPEND(policy, peers, peers->items[i]);
+		Hv__FilterPeer *peer = peers->items[i];
+		size_t entries = 0;
+
+		for (unsigned k = 0; k < PEER_LISTS; k++)
+			entries += *firewall_peer_list(peer, k).count;
+		firewall_peer_sort(peer);
+		if (entries)
+			MESSAGE_APPEND(policy, peers, peer);
+		else
+			message_freep(&peer);
 	}
 	set_done(peers);
 }

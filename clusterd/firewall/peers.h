@@ -10,7 +10,7 @@ void peers_begin(struct set *peers);
 /* `groups` are the VM's. */
 void peers_add_vm(struct set *peers, const struct vm *vm, const struct vm_facts *facts,
 		  const struct name_list *groups);
-/* Adds the networks' own addresses, and moves all into the policy. */
+/* Adds the networks' own addresses unless `c` is NULL, and moves all into the policy. */
 void peers_finish(struct set *peers, const struct cluster *c, Hv__FilterPolicy *policy);
 
 #endif

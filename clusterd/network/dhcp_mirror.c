@@ -3,7 +3,6 @@
 
 #include "clusterd/network/dhcp_message.h"
 #include "proto/message.h"
-#include "resource/state/firewall.h"
 #include "resource/state/record.h"
 
 static bool has_server(const struct cluster *c)
@@ -16,7 +15,7 @@ static bool has_server(const struct cluster *c)
 
 static uint64_t stamp_of(const struct cluster *c, const struct kept_cache *kept)
 {
-	return cluster_networks_hash(c) + cluster_firewall(c)->vms_hash + kept->nics_stamp;
+	return cluster_networks_hash(c) + kept->leases_stamp + kept->nics_stamp;
 }
 
 bool dhcp_mirror_lags(const struct dhcp_mirror *m, const struct cluster *c,

@@ -10,6 +10,7 @@
 #include "proto/message.h"
 #include "proto/volume_name.h"
 #include "resource/state/nic_guards.h"
+#include "resource/state/record.h"
 #include "resource/state/vm_news.h"
 
 #include <ctype.h>
@@ -20,6 +21,7 @@ struct kept_vm {
 	char *uuid, *name;
 	uint64_t hash;			    /* of the VM, when it was read */
 	uint8_t names[2][CONTENT_NAME_LEN]; /* of the XML and of its changes */
+	uint64_t lease_hash;
 	struct kept_list list, held;
 	size_t n_defined; /* the rest of `held` is of its task and its snapshots */
 	struct xpath_values bridges, macs, addresses;
@@ -258,6 +260,18 @@ static void renew_record(struct kept_cache *cache, struct kept_vm *e, const stru
 	e->record = now;
 }
 
+static void renew_lease_hash(struct kept_cache *cache, struct kept_vm *e, const struct vm *vm)
+{
+	_cleanup_free_ char *text =
+	    hv_xasprintf("%s %s %s %s", vm->uuid, vm->name, vm->project ? vm->project : "",
+			 vm->nic_addresses ? vm->nic_addresses : "");
+
+	cache->leases_stamp -= e->lease_hash;
+	e->lease_hash =
+	    vm->project || vm->nic_addresses ? record_hash_bytes(0, text, strlen(text)) : 0;
+	cache->leases_stamp += e->lease_hash;
+}
+
 /* True: its XML had to be parsed. */
 static bool read_vm(struct kept_cache *cache, const struct vm *vm)
 {
@@ -293,6 +307,7 @@ static bool read_vm(struct kept_cache *cache, const struct vm *vm)
 		read_undefined(vm, &e->held);
 		add_uses(cache, e);
 	}
+	renew_lease_hash(cache, e, vm);
 	renew_record(cache, e, vm);
 	return parses;
 }
@@ -306,6 +321,7 @@ static void forget_vm(struct kept_cache *cache, struct kept_vm *e)
 	drop_uses(cache, e);
 	set_remove(&cache->vms, e);
 	cache->nics_stamp -= vm_nics_hash(&e->nics, e->uuid, e->name);
+	cache->leases_stamp -= e->lease_hash;
 	name_list_done(&e->address_keys);
 	free(e->nic_guards);
 	forget_definition(e);

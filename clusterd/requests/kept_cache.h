@@ -21,7 +21,8 @@ struct kept_cache {
 	struct set uses; /* by key, then by the VM's name */
 	uint64_t stamp;	 /* vm_news_stamp() of the state that was read in full */
 	bool whole;
-	uint64_t nics_stamp; /* changes with the NICs of any VM that was read */
+	uint64_t nics_stamp;   /* changes with the NICs of any VM that was read */
+	uint64_t leases_stamp; /* likewise with its project and its addresses from subnets */
 	struct kept_records *records;
 };
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* firewall explain: judges each pair of NICs and addresses by the message that the hosts get. */
-#include "clusterd/firewall/mirror.h"
+#include "clusterd/firewall/message.h"
 #include "clusterd/firewall/prepare.h"
 #include "clusterd/network/nic_facts.h"
 #include "clusterd/views/view_items.h"

@@ -13,8 +13,8 @@
 #include <sys/queue.h>
 
 #define PROBE_NEEDS 128
-#define PROBE_DEFINITIONS 8		     /* libvirt takes 10 to 50 ms for each */
-#define US_A_PATH (5 * HV_US_PER_MS)	     /* 10,000 files are probed in 50 s */
+#define PROBE_DEFINITIONS 32	     /* libvirt takes 10 to 50 ms for each that is new to it */
+#define US_A_PATH (5 * HV_US_PER_MS) /* 10,000 files are probed in 50 s */
 #define US_A_DEFINITION (100 * HV_US_PER_MS) /* that libvirt has refused */
 #define LIBVIRT_AGAIN_US HV_US_PER_S	     /* after a probe without a connection */
 
@@ -41,6 +41,7 @@ struct checked {
 	size_t n_needs;
 	uint64_t since_us;
 	bool unreadable, told, wants_kvm;
+	bool is_due; /* to be judged; such VMs come first */
 	TAILQ_ENTRY(checked) link;
 };
 
@@ -177,6 +178,17 @@ void fitness_table_set_filtered(struct fitness_table *t, bool (*is_filtered)(con
 	t->news = true;
 }
 
+void fitness_table_judge_again(struct fitness_table *t, const char *uuid)
+{
+	struct checked *vm = find(uuid, &t->vms_by_uuid, uuid_cmp);
+
+	if (!vm)
+		return;
+	vm->is_due = true;
+	TAILQ_REMOVE(&t->vms, vm, link);
+	TAILQ_INSERT_HEAD(&t->vms, vm, link);
+}
+
 bool fitness_table_has(const struct fitness_table *t, const char *uuid)
 {
 	return find(uuid, &t->vms_by_uuid, uuid_cmp);
@@ -272,12 +284,16 @@ size_t fitness_table_news(struct fitness_table *t, Hv__HvVerdict **ret, size_t m
 	struct judgement now;
 	size_t count = 0;
 
-	for (struct checked *vm = TAILQ_FIRST(&t->vms); t->news && vm; vm = TAILQ_NEXT(vm, link)) {
+	for (struct checked *vm = TAILQ_FIRST(&t->vms); vm && (t->news || vm->is_due);
+	     vm = TAILQ_NEXT(vm, link)) {
 		const char *models = models_of(vm);
 		bool learned = models && strcmp(models, vm->verdict->models) != 0;
 
-		if (count == most)
+		if (count == most) {
+			t->news = true;
 			return count;
+		}
+		vm->is_due = false;
 		release_accepted(t, vm);
 		if (!models || !judge(t, vm, &now) ||
 		    (vm->told && !learned && unmet_equal(now.unmet, UNMET_OF(vm->verdict)) &&

@@ -42,6 +42,8 @@ struct fitness_table *fitness_table_new(void);
 void fitness_table_free(struct fitness_table *t);
 /* NEED_FIREWALL counts for these VMs only. To be called again when they have changed. */
 void fitness_table_set_filtered(struct fitness_table *t, bool (*is_filtered)(const char *uuid));
+/* Instead of that, if only this VM has changed. */
+void fitness_table_judge_again(struct fitness_table *t, const char *uuid);
 /* Takes `vm->verdict`. */
 void fitness_table_set(struct fitness_table *t, struct fitness_vm *vm, uint64_t now_us);
 /*

@@ -101,7 +101,7 @@ static void parse(const Hv__HvDefinition *d, struct fitness_vm *vm)
 	vm->verdict->has_devices = host_devices_need(doc, d->devices, &vm->needs);
 	firewall_needs_read(doc, &vm->needs);
 	needs_read_repository(d->repository, &vm->needs);
-	needs_add(&vm->needs, NEED_DEFINITION, xml);
+	needs_add_used(&vm->needs, NEED_DEFINITION, xml, NEED_MAY_RECALL);
 	for (const struct kept *k = kept.at; k < kept.at + kept.count; k++) {
 		char *place =
 		    k->kind == KEPT_DISK && k->use != KEPT_READ_ONLY ? kept_place(k) : NULL;
@@ -152,9 +152,12 @@ void fitness_watch_take(struct fitness_watch *w, const Hv__HvDefinitions *batch)
 		run_parse(work); /* parsing does not block */
 }
 
-void fitness_watch_firewall_changed(struct fitness_watch *w)
+void fitness_watch_firewall_changed(struct fitness_watch *w, const char *uuid)
 {
-	fitness_table_set_filtered(w->table, firewall_filters);
+	if (uuid)
+		fitness_table_judge_again(w->table, uuid);
+	else
+		fitness_table_set_filtered(w->table, firewall_filters);
 }
 
 const struct fitness_table *fitness_watch_table(const struct fitness_watch *w)

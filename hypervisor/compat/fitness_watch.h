@@ -10,7 +10,7 @@
  * a network disk (fitness_table.h has their periods). So a storage that hangs delays only the VMs
  * of the folders that need it. A file that misses FITNESS_MISSES probes is an obstacle. Main loop only.
  *
- * libvirt is asked once whether it accepts a definition. When the host's packages have changed, clusterd
+ * libvirt is asked once whether it accepts a definition (accepted.h). When the host's packages have changed, clusterd
  * is asked for all definitions again.
  */
 #ifndef HV_HYPERVISOR_COMPAT_FITNESS_WATCH_H
@@ -24,8 +24,8 @@ struct fitness_watch;
 struct fitness_watch *fitness_watch_new(qb_loop_t *loop, struct mailbox *mailbox, struct conn *conn,
 					struct link *link);
 void fitness_watch_take(struct fitness_watch *w, const Hv__HvDefinitions *batch);
-/* A VM becomes filtered without a new definition. */
-void fitness_watch_firewall_changed(struct fitness_watch *w);
+/* A VM becomes filtered without a new definition. `uuid` NULL: any may have. */
+void fitness_watch_firewall_changed(struct fitness_watch *w, const char *uuid);
 const struct fitness_table *fitness_watch_table(const struct fitness_watch *w);
 
 #endif

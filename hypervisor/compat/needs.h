@@ -61,6 +61,9 @@ enum need_kind {
 #undef X
 };
 
+/* The `use` of a definition for which a former verdict will do (accepted.h). No check before a start has it. */
+#define NEED_MAY_RECALL "recall"
+
 struct need {
 	enum need_kind kind;
 	char *value;

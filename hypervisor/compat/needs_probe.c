@@ -5,6 +5,7 @@
 #include "base/child.h"
 #include "base/host_links.h"
 #include "base/text.h"
+#include "hypervisor/compat/accepted.h"
 #include "hypervisor/compat/host_devices.h"
 #include "hypervisor/compat/qemu_command.h"
 #include "hypervisor/firewall/need.h"
@@ -492,13 +493,15 @@ static char *lack_of_machine(virConnectPtr v, struct need *n)
  * libvirt makes QEMU's command line, and starts nothing. Only its errors about the XML count: others
  * come from what a real start would have prepared.
  */
-static char *lack_support(virConnectPtr v, struct need *n)
+static char *objection(virConnectPtr v, struct need *n, const struct accepted_key *key)
 {
 	_cleanup_free_ char *command = qemu_command_of(v, n->value);
 	int code = virGetLastErrorCode();
 	/* The parser also uses codes such as "internal error". */
 	bool of_parser = virGetLastErrorDomain() == VIR_FROM_DOMAIN;
 
+	if (command && key)
+		accepted_add(*key);
 	if (command || (code != VIR_ERR_CONFIG_UNSUPPORTED && code != VIR_ERR_XML_ERROR &&
 			code != VIR_ERR_XML_DETAIL && code != VIR_ERR_OVERFLOW && !of_parser))
 		return NULL;
@@ -511,7 +514,23 @@ static char *lack_support(virConnectPtr v, struct need *n)
 	return hv_xasprintf(PHRASE_BAD_DEFINITION " the definition: %s", conn_error());
 }
 
-static char *lack(virConnectPtr v, struct need *n)
+/* `software` is 0 until it is known. */
+static char *lack_support(virConnectPtr v, struct need *n, uint64_t *software)
+{
+	unsigned long version = 0;
+	struct accepted_key key;
+
+	if (strcmp(n->use, NEED_MAY_RECALL) != 0)
+		return objection(v, n, NULL);
+	if (!*software) {
+		virConnectGetLibVersion(v, &version);
+		*software = accepted_software("", version);
+	}
+	key = accepted_key_of(*software, n->value);
+	return accepted_has(key) ? NULL : objection(v, n, &key);
+}
+
+static char *lack(virConnectPtr v, struct need *n, uint64_t *software)
 {
 	switch ((int)n->kind) {
 	case NEED_POOL:
@@ -555,7 +574,7 @@ static char *lack(virConnectPtr v, struct need *n)
 	case NEED_WATCHDOGS:
 		return lack_watchdogs(v);
 	case NEED_DEFINITION:
-		return lack_support(v, n);
+		return lack_support(v, n, software);
 	}
 	return lack_of_machine(v, n);
 }
@@ -563,6 +582,7 @@ static char *lack(virConnectPtr v, struct need *n)
 void needs_probe(virConnectPtr v, struct need_list *list)
 {
 	_cleanup_(device_users_done) struct device_users users = {.v = v};
+	uint64_t software = 0;
 
 	for (struct need *n = list->at; n < list->at + list->count; n++) {
 		if (n->kind == NEED_SERVERS) {
@@ -572,7 +592,8 @@ void needs_probe(virConnectPtr v, struct need_list *list)
 		}
 		if (need_is_path(n->kind) || !v || virConnectIsAlive(v) != 1)
 			continue;
-		n->obstacle = n->kind == NEED_PASSED ? host_devices_lack(&users, n) : lack(v, n);
+		n->obstacle =
+		    n->kind == NEED_PASSED ? host_devices_lack(&users, n) : lack(v, n, &software);
 		/* A definition that has crashed libvirtd must not do so again and again. */
 		n->answered =
 		    n->obstacle || n->kind == NEED_DEFINITION || virConnectIsAlive(v) == 1;

@@ -35,6 +35,7 @@ static struct {
 	int wake; /* an eventfd */
 	bool has_thread;
 	Hv__FilterRecord *record;
+	Hv__HvFirewallChange *parts; /* of a change that is not whole yet */
 	/* A keeper has rules whose record is lost. They stay until clusterd and libvirt have told all. */
 	bool lacks_record, surveyed;
 	/* Each change of the plan gets the next version. */
@@ -296,12 +297,35 @@ void firewall_init(const char *run_dir)
 	changed(r);
 }
 
+static void forget_parts(void)
+{
+	message_freep(&fw.parts);
+	fw.parts = NULL;
+}
+
 void firewall_want(const Hv__HvFirewall *wanted)
 {
 	LOCKED(r);
 
+	forget_parts();
 	filter_record_want(r, wanted);
 	changed(r);
+}
+
+/* A change that leaves the plan alone is not stored: a successor hears all again before it gets another tap. */
+bool firewall_take_change(const Hv__HvFirewallChange *part, struct firewall_news *news)
+{
+	bool concerns_all;
+	LOCKED(r);
+
+	firewall_change_gather(&fw.parts, part);
+	if (part->more)
+		return false;
+	concerns_all = fw.parts->anew || !filter_record_is_on(r);
+	if (filter_record_change(r, fw.parts, news))
+		changed(r);
+	forget_parts();
+	return concerns_all;
 }
 
 void firewall_is_of(uint64_t index)

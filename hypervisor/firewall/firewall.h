@@ -14,12 +14,15 @@
 
 #include "base/base.h"
 #include "proto/filterkept.pb-c.h"
+#include "proto/firewall_change.h"
 
 /* ---- These do not block. */
 /* Goes on from the record of the former hypervisord. */
 void firewall_init(const char *run_dir);
 void firewall_want(const Hv__HvFirewall *wanted);
-/* The rules of the latest firewall_want() are current up to this index of the log. */
+/* Takes a part of a change. Returns whether any VM may have become filtered, beside those that `news` gets. */
+bool firewall_take_change(const Hv__HvFirewallChange *part, struct firewall_news *news);
+/* The rules that have come so far are current up to this index of the log. */
 void firewall_is_of(uint64_t index);
 /* Has the cluster a group or a filtered VM? */
 bool firewall_is_on(void);

@@ -7,6 +7,8 @@
 #include "proto/firewall_judge.h"
 #include "proto/message.h"
 
+#include <sys/param.h>
+
 Hv__FilterRecord *filter_record_new(void)
 {
 	Hv__FilterRecord *r = MESSAGE_NEW(filter_record);
@@ -173,7 +175,30 @@ bool filter_record_prune(Hv__FilterRecord *r, uint32_t (*index_of)(const char *n
 	return r->n_taps != count;
 }
 
-Hv__FilterPlan *filter_record_plan(const Hv__FilterRecord *r)
+/* ---- the plan */
+
+/* Gives the plan its ports' groups. A number that the policy lacks stays wrong. */
+static void take_groups(Hv__FilterPlan *plan, const Hv__FilterPolicy *all)
+{
+	_cleanup_free_ uint32_t *places = hv_xcalloc(all->n_groups + 1, sizeof(*places));
+	Hv__FilterPort **const end = plan->ports + plan->n_ports;
+
+	for (Hv__FilterPort **p = plan->ports; p < end; p++)
+		for (size_t i = 0; i < (*p)->n_groups; i++)
+			places[MIN((*p)->groups[i], all->n_groups)] = 1;
+	for (size_t i = 0; i < all->n_groups; i++) {
+		if (!places[i])
+			continue;
+		places[i] = (uint32_t)plan->policy->n_groups;
+		MESSAGE_APPEND(plan->policy, groups, message_copy(&all->groups[i]->base));
+	}
+	places[all->n_groups] = UINT32_MAX;
+	for (Hv__FilterPort **p = plan->ports; p < end; p++)
+		for (size_t i = 0; i < (*p)->n_groups; i++)
+			(*p)->groups[i] = places[MIN((*p)->groups[i], all->n_groups)];
+}
+
+static Hv__FilterPlan *plan_without_peers(const Hv__FilterRecord *r)
 {
 	Hv__FilterPlan *plan = MESSAGE_NEW(filter_plan);
 
@@ -182,14 +207,115 @@ Hv__FilterPlan *filter_record_plan(const Hv__FilterRecord *r)
 	plan->filters = filter_record_is_on(r);
 	if (!plan->filters)
 		return plan;
-	plan->policy = message_copy(&r->wanted->policy->base);
+	plan->policy = MESSAGE_NEW(filter_policy);
 	for (size_t i = 0; i < r->n_taps; i++) {
 		const Hv__FilterTap *tap = r->taps[i];
 		Hv__FilterPort *port = firewall_port_of(
-		    plan->policy, filter_record_vm(r, tap->uuid), tap->mac, tap->bridge);
+		    r->wanted->policy, filter_record_vm(r, tap->uuid), tap->mac, tap->bridge);
 
 		message_set(&port->tap, tap->name);
 		MESSAGE_APPEND(plan, ports, port);
 	}
+	if (plan->n_ports)
+		take_groups(plan, r->wanted->policy);
 	return plan;
+}
+
+/* Ascending; a name may be there twice. */
+struct peer_names {
+	char **at;
+	size_t n_at;
+};
+
+static void peer_names_done(struct peer_names *names)
+{
+	while (names->n_at)
+		free(names->at[--names->n_at]);
+	free(names->at);
+}
+
+static void add_peers_of(const Hv__FilterGroup *g, struct peer_names *names)
+{
+	for (enum firewall_action action = 0; action < RULE_ACTIONS; action++) {
+		for (size_t i = 0; i < RULES_OF(g, action).count; i++) {
+			struct firewall_rule rule;
+			_cleanup_free_ char *fault =
+			    firewall_rule_read(RULES_OF(g, action).at[i], &rule);
+			char *name = fault ? NULL : firewall_peer_name(g->name, &rule);
+
+			if (name)
+				MESSAGE_APPEND(names, at, name);
+		}
+	}
+}
+
+static struct peer_names peers_needed(const Hv__FilterPlan *plan)
+{
+	struct peer_names names = {0};
+
+	if (!plan->n_ports)
+		return names;
+	for (size_t i = 0; i < plan->n_ports; i++)
+		MESSAGE_APPEND(&names, at,
+			       hv_xasprintf(FIREWALL_BRIDGE_PEER "%s", plan->ports[i]->bridge));
+	for (size_t i = 0; i < plan->policy->n_groups; i++)
+		add_peers_of(plan->policy->groups[i], &names);
+	qsort(names.at, names.n_at, sizeof(*names.at), by_text);
+	return names;
+}
+
+Hv__FilterPlan *filter_record_plan(const Hv__FilterRecord *r)
+{
+	Hv__FilterPlan *plan = plan_without_peers(r);
+	_cleanup_(peer_names_done) struct peer_names names = peers_needed(plan);
+
+	for (size_t i = 0; i < names.n_at; i++) {
+		const Hv__FilterPeer *peer = firewall_peer(r->wanted->policy, names.at[i]);
+
+		if (peer && !firewall_peer(plan->policy, peer->name))
+			MESSAGE_APPEND(plan->policy, peers, message_copy(&peer->base));
+	}
+	return plan;
+}
+
+/* ---- a change */
+
+static bool plans_differ(const Hv__FilterPlan *a, const Hv__FilterPlan *b)
+{
+	const ProtobufCBinaryData x = message_pack(&a->base), y = message_pack(&b->base);
+	const bool differ = x.len != y.len || memcmp(x.data, y.data, x.len) != 0;
+
+	free(x.data);
+	free(y.data);
+	return differ;
+}
+
+static bool needs_any_of(const Hv__FilterPlan *plan, const struct firewall_news *news)
+{
+	_cleanup_(peer_names_done) struct peer_names names =
+	    news->n_peers ? peers_needed(plan) : (struct peer_names){0};
+
+	for (size_t i = 0; i < names.n_at; i++)
+		if (bsearch(&names.at[i], news->peers, news->n_peers, sizeof(char *), by_text))
+			return true;
+	return false;
+}
+
+bool filter_record_change(Hv__FilterRecord *r, const Hv__HvFirewallChange *change,
+			  struct firewall_news *news)
+{
+	_cleanup_message_ Hv__FilterPlan *before = NULL, *after = NULL;
+
+	if (change->anew) {
+		_cleanup_message_ Hv__FilterRecord *empty = filter_record_new();
+
+		empty->wanted->peers_pending = change->peers_pending;
+		if (firewall_change_apply(empty->wanted, change, news))
+			filter_record_want(r, empty->wanted);
+		return true;
+	}
+	before = plan_without_peers(r);
+	firewall_change_apply(r->wanted, change, news);
+	after = plan_without_peers(r);
+	return plans_differ(before, after) || needs_any_of(after, news);
 }

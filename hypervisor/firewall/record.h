@@ -10,12 +10,16 @@
 
 #include "base/base.h"
 #include "proto/filterkept.pb-c.h"
+#include "proto/firewall_change.h"
 
 #define TAP_INDEX_UNKNOWN UINT32_MAX
 
 Hv__FilterRecord *filter_record_new(void);
 /* While peers are pending the former ones stay, and count as complete if they were. */
 void filter_record_want(Hv__FilterRecord *r, const Hv__HvFirewall *wanted);
+/* `change` is whole. Returns whether the plan may have changed. */
+bool filter_record_change(Hv__FilterRecord *r, const Hv__HvFirewallChange *change,
+			  struct firewall_news *news);
 bool filter_record_is_on(const Hv__FilterRecord *r);
 /* NULL: the VM is not filtered. */
 const Hv__FilterVm *filter_record_vm(const Hv__FilterRecord *r, const char *uuid);
@@ -28,7 +32,7 @@ bool filter_record_prune(Hv__FilterRecord *r, uint32_t (*index_of)(const char *n
 			 uint64_t now_us);
 bool filter_record_set_tunnel(Hv__FilterRecord *r, char *const *addresses, size_t count);
 
-/* The caller frees. */
+/* With only the groups and peers that its ports need. The caller frees. */
 Hv__FilterPlan *filter_record_plan(const Hv__FilterRecord *r);
 
 #endif

@@ -212,11 +212,17 @@ static void pack(void *user _unused_, const Hv__HvRequest *req)
 	free(message_pack(&req->base).data);
 }
 
-/* The messages for firewall and DHCP, which each host's clusterd makes anew for a new address. */
+static struct firewall_mirror firewall;
+static struct dhcp_mirror dhcp;
+
+/* A new address, with the messages for firewall and DHCP that each host's clusterd then makes. */
 static void make_messages(struct rack *r)
 {
-	firewall_mirror_send(&(struct firewall_mirror){0}, r->c, kept_cache_main(), pack, NULL);
-	dhcp_mirror_send(&(struct dhcp_mirror){0}, r->c, kept_cache_main(), 1, pack, NULL);
+	add_vm(r);
+	do
+		firewall_mirror_send(&firewall, r->c, kept_cache_main(), pack, NULL);
+	while (firewall_mirror_is_busy(&firewall));
+	dhcp_mirror_send(&dhcp, r->c, kept_cache_main(), 1, pack, NULL);
 }
 
 bool bench_address(void)
@@ -230,6 +236,7 @@ bool bench_address(void)
 		messages[i] = measure(r, i ? 10000 : 100, "messages_cpu", make_messages);
 	}
 	hv_assert(given_address_count(r->c, "lan") == cluster_vm_count(r->c));
+	firewall_mirror_forget(&firewall);
 	bench_emit("address", "add_10000_to_100", add[1] / add[0], "times", ROUNDS);
 	bench_emit("address", "messages_10000_to_100", messages[1] / messages[0], "times", ROUNDS);
 	kept_cache_done(kept_cache_main());

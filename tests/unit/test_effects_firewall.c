@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The ports that a command opens or closes, and the guards that go. */
-#include "clusterd/firewall/mirror.h"
+#include "clusterd/firewall/message.h"
 #include "clusterd/firewall/prepare.h"
 #include "proto/firewall_judge.h"
 #include "tests/unit/firewall_world.h"
@@ -184,22 +184,16 @@ Test(ports, guards_that_go_are_named)
 static const uint16_t ports[] = {22, 80, 81, 5432};
 static const char *const strangers[] = {"10.1.2.3", "10.9.0.1", "192.0.2.1"};
 
-static void take(void *user, const Hv__HvRequest *req)
-{
-	*(Hv__HvFirewall **)user = message_copy(&req->firewall->base);
-}
-
 /* A bit for each stranger and each port at which he reaches db1. */
 static unsigned judged(void)
 {
 	_cleanup_message_ Hv__HvFirewall *told = NULL;
 	_cleanup_message_ Hv__FilterPort *port = NULL;
-	struct firewall_mirror mirror = {0};
 	const Hv__FilterVm *filter = NULL;
 	unsigned reached = 0;
 
-	firewall_mirror_send(&mirror, w->c, kept_cache_main(), take, &told);
-	cr_assert(told);
+	cr_assert(kept_cache_fill(kept_cache_main(), w->c));
+	told = firewall_message(w->c, kept_cache_main());
 	for (size_t i = 0; i < told->n_vms; i++)
 		if (strcmp(told->vms[i]->uuid, vm(w, "db1")->uuid) == 0)
 			filter = told->vms[i];

@@ -4,14 +4,16 @@
 #include "clusterd/firewall/mirror.h"
 #include "clusterd/firewall/prepare.h"
 #include "clusterd/grants/granted.h"
+#include "hypervisor/firewall/record.h"
 #include "proto/firewall_judge.h"
 #include "tests/unit/firewall_world.h"
 
 #define THEIRS "their-db"
 #define MACVTAP "<interface type='direct'><source dev='eno1'/></interface>"
 
-static Hv__ControlResponse *r; /* the latest answer */
-static Hv__HvFirewall *told;   /* the latest message */
+static Hv__ControlResponse *r;	 /* the latest answer */
+static Hv__FilterRecord *record; /* hypervisord's */
+static Hv__HvFirewall *told;	 /* in it */
 static struct firewall_mirror mirror;
 
 static void begin(void)
@@ -28,7 +30,8 @@ static void begin(void)
 static void end(void)
 {
 	message_freep(&r);
-	message_freep(&told);
+	message_freep(&record);
+	firewall_mirror_forget(&mirror);
 	kept_cache_done(kept_cache_main());
 	free_world();
 }
@@ -397,8 +400,12 @@ Test(prepare, a_nic_that_cannot_be_filtered_is_refused)
 
 static void take(void *user, const Hv__HvRequest *req)
 {
-	message_freep(&told);
-	told = message_copy(&req->firewall->base);
+	_cleanup_(firewall_news_done) struct firewall_news news = {0};
+
+	if (!record)
+		record = filter_record_new();
+	filter_record_change(record, req->firewall_change, &news);
+	told = record->wanted;
 	*(bool *)user = true;
 }
 
