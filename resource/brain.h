@@ -12,6 +12,8 @@
 #include "proto/image.h"
 #include "resource/state/action.h"
 #include "resource/state/cluster.h"
+#include "resource/state/name_list.h"
+#include "resource/state/set.h"
 
 /*
  * Is the event well-formed (ranges, names, lengths, exactly one body)? Run by the proposer before
@@ -48,6 +50,13 @@ char **brain_drain_held_by(const struct cluster *c, const struct node *n, size_t
 
 /* Snapshot. encode: one reference, the caller's. decode: NULL when damaged, *ret_why says why. */
 struct image *brain_encode(const struct cluster *c);
+/* Some VMs and firewall groups of a state (resource/effects/excerpt.h). */
+struct excerpt {
+	struct set vms; /* borrowed, by name */
+	struct name_list groups;
+};
+/* The state without the other VMs and groups, and without rules, journal and ended operations. Only for brain_copy(). */
+struct image *brain_encode_excerpt(const struct cluster *c, const struct excerpt *e);
 struct cluster *brain_decode(const struct image *image, const char **ret_why);
 /* Decodes what this process has encoded, and spares the check of the invariants. */
 struct cluster *brain_copy(const struct image *image);

@@ -2,6 +2,7 @@
 /* What must hold of the state after every step. Each line here is a rule of a VM's life or of the
  * books. */
 #include "resource/brain.h"
+#include "resource/state/job_index.h"
 #include "resource/state/lun.h"
 #include "resource/state/network.h"
 #include "resource/state/prune_list.h"
@@ -448,15 +449,6 @@ static const char *check_backup_room(const struct cluster *c)
 	return NULL;
 }
 
-static uint64_t covering_jobs(const struct backups *b, const struct vm *vm)
-{
-	uint64_t jobs = 0;
-
-	for (size_t i = 0; i < b->n_jobs; i++)
-		jobs |= backup_job_covers(&b->jobs[i], vm) ? backup_job_bit(&b->jobs[i]) : 0;
-	return jobs;
-}
-
 static const char *check_backups(const struct cluster *c)
 {
 	const struct backups *b = &c->backups;
@@ -475,7 +467,7 @@ static const char *check_backups(const struct cluster *c)
 	}
 	for (size_t i = 0; i < c->vms.count; i++) {
 		const struct vm_backup *v = &((const struct vm *)c->vms.items[i])->backup;
-		uint64_t covering = covering_jobs(b, c->vms.items[i]);
+		uint64_t covering = jobs_covering(c, c->vms.items[i]);
 
 		MUST(!((v->named | v->excluded | v->summarized) & ~jobs) &&
 			 !((v->due | v->unmet) & ~covering) && !(v->overdue & ~v->unmet),

@@ -38,41 +38,72 @@ enum {
 
 /* ---- encode */
 
+/* `head` has the cluster's own fields. */
+static void put_before_vms(struct record_writer *w, const struct cluster *c,
+			   const struct cluster *head)
+{
+	record_put_number(w, PART_FORMAT, RECORD_FORMAT);
+	record_put(w, &record_cluster, head);
+	record_put_number(w, PART_DIGEST, cluster_digest(c));
+	for (size_t i = 0; i < c->n_nodes; i++)
+		record_put_item(w, PART_NODE, &record_node, c->nodes[i]);
+}
+
+static struct image *put_after_vms(struct record_writer *w, const struct cluster *c, bool whole)
+{
+	for (size_t i = 0; i < c->ops.count; i++)
+		if (whole || cluster_op_at(c, i)->state == OP_RUNNING)
+			record_put_item(w, PART_OP, &record_operation, cluster_op_at(c, i));
+	for (uint64_t id = c->journal_first; whole && id < c->journal_next; id++)
+		record_put_item(w, PART_JOURNAL, &record_journal_line, cluster_journal(c, id));
+	for (size_t i = 0; i < c->n_failovers; i++)
+		record_put_item(w, PART_FAILOVER, &record_failover, c->failovers[i]);
+	for (size_t i = 0; i < c->n_settings; i++)
+		record_put_item(w, PART_SETTING, &record_option, &c->settings[i]);
+	record_put_number(w, PART_NEXT_JOURNAL, c->journal_next);
+	for (size_t i = 0; whole && i < c->n_rules; i++)
+		record_put_item(w, PART_RULE, &record_rule, c->rules[i]);
+	for (uint32_t i = 0; i < DOWNTIME_PAGES; i++)
+		if (c->downtime_pages[i])
+			record_put_item(w, PART_DOWNTIME_PAGE, &record_downtime_page,
+					&(struct downtime_page){i, c->downtime_pages[i]});
+	for (size_t i = 0; i < c->alert_queue.count; i++)
+		record_put_item(w, PART_ALERT, &record_alert, c->alert_queue.items[i]);
+	for (size_t i = 0; i < c->storages.count; i++)
+		record_put_item(w, PART_STORAGE, &record_storage, c->storages.items[i]);
+	record_put_number(w, PART_SUM, record_hash_bytes(0, w->data, w->len) | 1);
+	return image_new(hv_xrealloc(w->data, w->len, 1), w->len, w->contents, w->n_contents);
+}
+
 struct image *brain_encode(const struct cluster *c)
 {
 	struct record_writer w = {0};
 	struct image *image;
 
 	snapshot_make_room(c, &w);
-	record_put_number(&w, PART_FORMAT, RECORD_FORMAT);
-	record_put(&w, &record_cluster, c);
-	record_put_number(&w, PART_DIGEST, cluster_digest(c));
-	for (size_t i = 0; i < c->n_nodes; i++)
-		record_put_item(&w, PART_NODE, &record_node, c->nodes[i]);
+	put_before_vms(&w, c, c);
 	snapshot_put_vms(c, &w);
-	for (size_t i = 0; i < c->ops.count; i++)
-		record_put_item(&w, PART_OP, &record_operation, c->ops.items[i]);
-	for (uint64_t id = c->journal_first; id < c->journal_next; id++)
-		record_put_item(&w, PART_JOURNAL, &record_journal_line, cluster_journal(c, id));
-	for (size_t i = 0; i < c->n_failovers; i++)
-		record_put_item(&w, PART_FAILOVER, &record_failover, c->failovers[i]);
-	for (size_t i = 0; i < c->n_settings; i++)
-		record_put_item(&w, PART_SETTING, &record_option, &c->settings[i]);
-	record_put_number(&w, PART_NEXT_JOURNAL, c->journal_next);
-	for (size_t i = 0; i < c->n_rules; i++)
-		record_put_item(&w, PART_RULE, &record_rule, c->rules[i]);
-	for (uint32_t i = 0; i < DOWNTIME_PAGES; i++)
-		if (c->downtime_pages[i])
-			record_put_item(&w, PART_DOWNTIME_PAGE, &record_downtime_page,
-					&(struct downtime_page){i, c->downtime_pages[i]});
-	for (size_t i = 0; i < c->alert_queue.count; i++)
-		record_put_item(&w, PART_ALERT, &record_alert, c->alert_queue.items[i]);
-	for (size_t i = 0; i < c->storages.count; i++)
-		record_put_item(&w, PART_STORAGE, &record_storage, c->storages.items[i]);
-	record_put_number(&w, PART_SUM, record_hash_bytes(0, w.data, w.len) | 1);
-	image = image_new(hv_xrealloc(w.data, w.len, 1), w.len, w.contents, w.n_contents);
+	image = put_after_vms(&w, c, true);
 	snapshot_written(c, image);
 	return image;
+}
+
+struct image *brain_encode_excerpt(const struct cluster *c, const struct excerpt *e)
+{
+	_cleanup_free_ struct cluster *head = hv_xmemdup(c, sizeof(*c));
+	_cleanup_free_ struct firewall_group *groups =
+	    hv_xcalloc(e->groups.count + 1, sizeof(*groups));
+	struct record_writer w = {0};
+
+	head->firewall = (struct firewall){.groups = groups};
+	for (size_t i = 0; i < e->groups.count; i++)
+		if (cluster_firewall_group(c, e->groups.at[i]))
+			groups[head->firewall.n_groups++] =
+			    *cluster_firewall_group(c, e->groups.at[i]);
+	put_before_vms(&w, c, head);
+	for (size_t i = 0; i < e->vms.count; i++)
+		record_put_item(&w, PART_VM, &record_vm, e->vms.items[i]);
+	return put_after_vms(&w, c, false);
 }
 
 void brain_redact(struct cluster *c, struct secrets *found)

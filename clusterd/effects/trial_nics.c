@@ -27,16 +27,19 @@ static bool may_change_ports(const struct cluster *c, const Hv__ForecastTrial *q
 	return false;
 }
 
-void trial_nics_add(const struct cluster *c, Hv__ForecastTrial *q)
+void trial_nics_add(const struct cluster *c, const struct excerpt *e, Hv__ForecastTrial *q)
 {
+	const size_t count = e ? e->vms.count : cluster_vm_count(c);
+
 	if (!may_change_ports(c, q))
 		return;
-	q->nics = hv_xcalloc(cluster_vm_count(c) + 1, sizeof(void *));
-	for (size_t i = 0; i < cluster_vm_count(c); i++) {
-		const struct vm_nics *nics = firewall_nics_of(c, cluster_vm_at(c, i));
+	q->nics = hv_xcalloc(count + 1, sizeof(void *));
+	for (size_t i = 0; i < count; i++) {
+		const struct vm *vm = e ? e->vms.items[i] : cluster_vm_at(c, i);
+		const struct vm_nics *nics = firewall_nics_of(c, vm);
 		Hv__DefinedNics *item = q->nics[q->n_nics++] = MESSAGE_NEW(defined_nics);
 
-		item->uuid = hv_xstrdup(cluster_vm_at(c, i)->uuid);
+		item->uuid = hv_xstrdup(vm->uuid);
 		for (size_t k = 0; k < nics->count; k++) {
 			MESSAGE_APPEND(item, macs, hv_xstrdup(nics->at[k].mac));
 			MESSAGE_APPEND(item, bridges, hv_xstrdup(nics->at[k].bridge));

@@ -5,10 +5,10 @@
 
 #include "clusterd/firewall/vm_nics.h"
 #include "proto/forecast.pb-c.h"
-#include "resource/state/cluster.h"
+#include "resource/brain.h"
 
-/* In clusterd, when `q` has its commands and topics. It adds none if they cannot matter. */
-void trial_nics_add(const struct cluster *c, Hv__ForecastTrial *q);
+/* In clusterd, when `q` has its commands and topics. It adds none if they cannot matter. `e` NULL: of all VMs. */
+void trial_nics_add(const struct cluster *c, const struct excerpt *e, Hv__ForecastTrial *q);
 /* In the trial's process: their MAC addresses and bridges. */
 struct vm_nics trial_nics_of(const Hv__ForecastTrial *q, const struct vm *vm);
 

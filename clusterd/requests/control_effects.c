@@ -11,6 +11,7 @@
 #include "clusterd/requests/time_budget.h"
 #include "proto/message.h"
 #include "resource/effects/comparison.h"
+#include "resource/effects/excerpt.h"
 #include "resource/state/level.h"
 #include "resource/state/rights.h"
 
@@ -155,7 +156,8 @@ static bool begin_trial(struct tried_command *t, const struct view *v)
 	_cleanup_(command_plan_done) struct command_plan plan = {0};
 	Hv__TrialCommand *item = MESSAGE_NEW(trial_command);
 	Hv__ForecastQuestion q = HV__FORECAST_QUESTION__INIT;
-	const struct forecast_order order = {
+	_cleanup_(excerpt_done) struct excerpt excerpt = {0};
+	struct forecast_order order = {
 	    .lane = FORECAST_EFFECTS, .question = &q, .done = on_tried, .user = t};
 
 	item->command = message_copy(&t->command->base);
@@ -166,7 +168,9 @@ static bool begin_trial(struct tried_command *t, const struct view *v)
 	trial->proposer = v->self;
 	trial->now_us = v->now_us;
 	trial->topics = t->topics;
-	trial_nics_add(v->c, trial);
+	if (effects_excerpt(v->c, item->command, t->topics, &excerpt))
+		order.excerpt = &excerpt;
+	trial_nics_add(v->c, order.excerpt, trial);
 	q.limit_ms = 2 * TRIAL_WAIT_MS; /* on_late() comes first */
 	q.body_case = HV__FORECAST_QUESTION__BODY_TRIAL;
 	q.trial = trial;

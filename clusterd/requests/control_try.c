@@ -186,7 +186,7 @@ static bool begin_trial(struct dry_run *d, const struct view *v, Hv__TryRequest 
 	d->question->topics = ~d->unknown_topics;
 	d->question->with_survive = true;
 	d->question->obstacles = steal_ptr(req->obstacles);
-	trial_nics_add(v->c, d->question);
+	trial_nics_add(v->c, NULL, d->question);
 	q.limit_ms = TRY_LIMIT_MS;
 	q.body_case = HV__FORECAST_QUESTION__BODY_TRIAL;
 	q.trial = d->question;

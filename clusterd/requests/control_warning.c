@@ -13,6 +13,7 @@
 #include "clusterd/views/view_protection.h"
 #include "proto/message.h"
 #include "resource/controller/admission.h"
+#include "resource/controller/vm/tagging.h"
 #include "resource/placement/fitness.h"
 
 #define VERDICTS_WAIT_US (3 * HV_US_PER_S)
@@ -75,13 +76,15 @@ bool control_warning_watches(struct control *ctl, uint64_t client)
 /* ---- before the command */
 
 /* NULL: the command takes no protection away. `vm` is its VM, or NULL. */
-static struct warning_budget *budget_of(struct control *ctl, const Hv__Command *cmd,
-					const struct vm *vm)
+static struct warning_budget *budget_of(struct control *ctl, const struct cluster *c,
+					const Hv__Command *cmd, const struct vm *vm)
 {
 	bool stays_off = vm && !vm->node && vm->intent == INTENT_STOPPED;
 
 	if ((cmd->body_case == KIND(VM_ADD) && !cmd->vm_add->started) ||
-	    (cmd->body_case == KIND(VM_SET) && stays_off) ||
+	    (cmd->body_case == KIND(VM_SET) &&
+	     (stays_off ||
+	      (attributes_are_labels(cmd->vm_set) && !tags_concern_rules(c, cmd->vm_set)))) ||
 	    (cmd->body_case == KIND(VM_TASK) &&
 	     (!admission_task_may_grow(cmd->vm_task) ||
 	      (stays_off && strcmp(cmd->vm_task->kind, "change") == 0))))
@@ -99,7 +102,7 @@ bool control_warning_begin(struct control *ctl, uint64_t client, const struct vi
 {
 	const char *name = admission_subject(cmd);
 	const struct vm *vm = name ? cluster_vm_by_name(v->c, name) : NULL;
-	struct warning_budget *budget = budget_of(ctl, cmd, vm);
+	struct warning_budget *budget = budget_of(ctl, v->c, cmd, vm);
 	uint64_t began_us = mono_us();
 	struct warning_watch *w;
 

@@ -9,23 +9,43 @@ static void add_content(Hv__ForecastState *m, struct content *content)
 		m->contents[m->n_contents++] = (ProtobufCBinaryData){content->len, content->data};
 }
 
-struct forecast_state *forecast_state_new(const struct cluster *c)
+static void add_contents_of(Hv__ForecastState *m, const struct vm *vm)
+{
+	add_content(m, vm->changes);
+	add_content(m, vm->task ? vm->task->data : NULL);
+}
+
+/* Takes the image. */
+static struct forecast_state *state_of(struct image *image)
 {
 	struct forecast_state *s = hv_xcalloc(1, sizeof(*s));
 	Hv__ForecastState *m = &s->message;
-	struct image *image = brain_encode(c);
 
-	*s = (struct forecast_state){1, cluster_index(c), cluster_digest(c), image,
-				     HV__FORECAST_STATE__INIT};
+	*s =
+	    (struct forecast_state){.refs = 1, .image = image, .message = HV__FORECAST_STATE__INIT};
 	m->record = (ProtobufCBinaryData){image->record_len, image->record};
 	m->names = (ProtobufCBinaryData){image->n_contents * CONTENT_NAME_LEN, image_names(image)};
 	m->contents = hv_xcalloc(image->n_contents, sizeof(*m->contents));
-	for (size_t i = 0; i < cluster_vm_count(c); i++) {
-		const struct vm *vm = cluster_vm_at(c, i);
+	return s;
+}
 
-		add_content(m, vm->changes);
-		add_content(m, vm->task ? vm->task->data : NULL);
-	}
+struct forecast_state *forecast_state_new(const struct cluster *c)
+{
+	struct forecast_state *s = state_of(brain_encode(c));
+
+	s->index = cluster_index(c);
+	s->digest = cluster_digest(c);
+	for (size_t i = 0; i < cluster_vm_count(c); i++)
+		add_contents_of(&s->message, cluster_vm_at(c, i));
+	return s;
+}
+
+struct forecast_state *forecast_state_of_excerpt(const struct cluster *c, const struct excerpt *e)
+{
+	struct forecast_state *s = state_of(brain_encode_excerpt(c, e));
+
+	for (size_t i = 0; i < e->vms.count; i++)
+		add_contents_of(&s->message, e->vms.items[i]);
 	return s;
 }
 

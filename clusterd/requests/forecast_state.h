@@ -20,7 +20,9 @@ struct forecast_state {
 
 /* The caller owns one reference. */
 struct forecast_state *forecast_state_new(const struct cluster *c);
-/* The same with all contents. */
+/* The same for a part of it. Its index is 0. */
+struct forecast_state *forecast_state_of_excerpt(const struct cluster *c, const struct excerpt *e);
+/* The whole with all contents. */
 struct forecast_state *forecast_state_with_xml(const struct cluster *c);
 /* NULL is fine for both. */
 struct forecast_state *forecast_state_ref(struct forecast_state *s);

@@ -186,8 +186,13 @@ static void begin(struct forecast_job *job)
 }
 
 /* Jobs about the same state share it. */
-static struct forecast_state *state_of(const struct forecaster *f, const struct cluster *c)
+static struct forecast_state *state_of(const struct forecaster *f, const struct cluster *c,
+				       const struct forecast_order *order)
 {
+	if (order->with_xml)
+		return forecast_state_with_xml(c);
+	if (order->excerpt)
+		return forecast_state_of_excerpt(c, order->excerpt);
 	for (const struct lane *lane = f->lanes; lane < f->lanes + FORECAST_LANES; lane++)
 		for (const struct forecast_job *job = lane->jobs; job; job = job->next)
 			if (job->state->index == cluster_index(c) &&
@@ -214,7 +219,7 @@ struct forecast_job *forecaster_start(struct forecaster *f, const struct cluster
 	    .kind = protobuf_c_message_descriptor_get_field(q->base.descriptor, q->body_case)->name,
 	    .limit_ms = q->limit_ms,
 	    .question = message_pack(&q->base),
-	    .state = order->with_xml ? forecast_state_with_xml(c) : state_of(f, c),
+	    .state = state_of(f, c, order),
 	    .before = forecast_state_ref(order->before)};
 	while (*link)
 		link = &(*link)->next;

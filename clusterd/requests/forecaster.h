@@ -43,6 +43,8 @@ struct forecast_order {
 	void (*done)(void *user, Hv__ForecastAnswer *answer, const char *failure);
 	void *user;
 	bool with_xml; /* the job prepares commands */
+	const struct excerpt
+	    *excerpt; /* of the state, which is all that the job gets; NULL: the whole */
 };
 
 struct forecaster *forecaster_new(qb_loop_t *loop);

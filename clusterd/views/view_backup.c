@@ -11,6 +11,7 @@
 #include "resource/controller/backup/backup.h"
 #include "resource/controller/backup/room.h"
 #include "resource/controller/backup/salvage.h"
+#include "resource/state/job_index.h"
 
 #define JOB_VMS_SHOWN 200
 
@@ -18,23 +19,15 @@ enum standing { OVERDUE, FAILED, DAMAGED, WARNING, GOOD, NEVER, NONE, STANDINGS 
 static const char *const standing_words[] = {"overdue", "failed", "damaged", "warning",
 					     "ok",	"never",  "none"};
 
-static bool is_covered(const struct cluster *c, const struct vm *vm)
-{
-	for (size_t i = 0; i < cluster_backup_job_count(c); i++)
-		if (backup_job_covers(cluster_backup_job_at(c, i), vm))
-			return true;
-	return false;
-}
-
-/* A paused job of the VM, if all of its jobs are paused. */
-static const struct backup_job *paused_job(const struct cluster *c, const struct vm *vm)
+/* One of these jobs, if all of them are paused. */
+static const struct backup_job *paused_job(const struct cluster *c, uint64_t jobs)
 {
 	const struct backup_job *paused = NULL;
 
-	for (size_t i = 0; i < cluster_backup_job_count(c); i++) {
+	for (size_t i = 0; jobs && i < cluster_backup_job_count(c); i++) {
 		const struct backup_job *job = cluster_backup_job_at(c, i);
 
-		if (!backup_job_covers(job, vm))
+		if (!(jobs & backup_job_bit(job)))
 			continue;
 		if (!job->paused)
 			return NULL;
@@ -86,7 +79,7 @@ static const struct backup_record *worst_record(const struct cluster *c, const s
 	return worst;
 }
 
-static enum standing standing_of(const struct cluster *c, const struct vm *vm)
+static enum standing standing_of(const struct cluster *c, const struct vm *vm, uint64_t jobs)
 {
 	const struct backup_record *worst = worst_record(c, vm);
 
@@ -94,11 +87,11 @@ static enum standing standing_of(const struct cluster *c, const struct vm *vm)
 		return OVERDUE;
 	if (salvage_has_loss(vm) && (!worst || standing_of_record(c, vm, worst) > WARNING))
 		return WARNING;
-	if (worst && standing_of_record(c, vm, worst) == GOOD && paused_job(c, vm))
+	if (worst && standing_of_record(c, vm, worst) == GOOD && paused_job(c, jobs))
 		return WARNING;
 	if (worst && standing_of_record(c, vm, worst) != NEVER)
 		return standing_of_record(c, vm, worst);
-	return is_covered(c, vm) ? NEVER : NONE;
+	return jobs ? NEVER : NONE;
 }
 
 static uint64_t good_wall_ms(const struct vm *vm)
@@ -117,7 +110,7 @@ void view_backup_of_vm(const struct view *v, const struct vm *vm, Hv__VmInfo *in
 {
 	if (!cluster_backup_target_count(v->c))
 		return;
-	info->backup = view_str(standing_words[standing_of(v->c, vm)]);
+	info->backup = view_str(standing_words[standing_of(v->c, vm, jobs_covering(v->c, vm))]);
 	info->backup_wall_ms = good_wall_ms(vm);
 }
 
@@ -143,8 +136,9 @@ static char *cause_of(const struct cluster *c, const struct vm *vm)
 				    r->damaged == 1 ? "is" : "are");
 	if (salvage_has_loss(vm))
 		return salvage_text(vm);
-	if (standing != WARNING && paused_job(c, vm))
-		return hv_xasprintf("its job %s is paused", paused_job(c, vm)->name);
+	if (standing != WARNING && paused_job(c, jobs_covering(c, vm)))
+		return hv_xasprintf("its job %s is paused",
+				    paused_job(c, jobs_covering(c, vm))->name);
 	return view_str(standing == WARNING ? r->text : NULL);
 }
 
@@ -227,7 +221,7 @@ Hv__VmBackupStatus *view_vm_backups(const struct view *v, const struct vm *vm)
 	const struct backup_run *run = cluster_backup_run(v->c, vm->uuid);
 
 	s->name = view_str(vm->name);
-	s->state = view_str(standing_words[standing_of(v->c, vm)]);
+	s->state = view_str(standing_words[standing_of(v->c, vm, jobs_covering(v->c, vm))]);
 	s->text = cause_of(v->c, vm);
 	s->good_wall_ms = good_wall_ms(vm);
 	if (vm->backup.due && !backup_has_reader(v->c, vm))
@@ -475,17 +469,8 @@ static void add_warnings(const struct cluster *c, Hv__StatusResponse *s)
 	}
 }
 
-static void warn_of_pauses(const struct cluster *c, Hv__StatusResponse *s)
+static void warn_of_pauses(const struct backup_job *first, unsigned count, Hv__StatusResponse *s)
 {
-	const struct backup_job *first = NULL;
-	unsigned count = 0;
-
-	for (size_t i = 0; i < cluster_vm_count(c); i++) {
-		const struct backup_job *job = paused_job(c, cluster_vm_at(c, i));
-
-		first = first ? first : job;
-		count += job != NULL;
-	}
 	if (first)
 		MESSAGE_APPEND(s, warnings,
 			       hv_xasprintf("%u VM%s not backed up, because of a paused job: see "
@@ -512,7 +497,9 @@ static void add_full_targets(const struct cluster *c, Hv__StatusResponse *s)
 void view_backup_summary(const struct view *v, Hv__StatusResponse *s)
 {
 	const struct backups *b = cluster_backups(v->c);
-	uint32_t count[STANDINGS] = {0};
+	_cleanup_(job_index_done) struct job_index index = job_index_new(v->c);
+	const struct backup_job *first_paused = NULL;
+	uint32_t count[STANDINGS] = {0}, n_paused = 0;
 	Hv__BackupSummary *sum;
 
 	if (!b->n_targets)
@@ -520,11 +507,14 @@ void view_backup_summary(const struct view *v, Hv__StatusResponse *s)
 	s->backups = sum = MESSAGE_NEW(backup_summary);
 	for (size_t i = 0; i < cluster_vm_count(v->c); i++) {
 		const struct vm *vm = cluster_vm_at(v->c, i);
+		const uint64_t jobs = job_index_covering(&index, vm);
+		const struct backup_job *paused = paused_job(v->c, jobs);
 
-		count[standing_of(v->c, vm)]++;
+		count[standing_of(v->c, vm, jobs)]++;
+		first_paused = first_paused ? first_paused : paused;
+		n_paused += paused != NULL;
 		sum->test_failed += test_has_failed(vm);
-		sum->uncovered +=
-		    !is_covered(v->c, vm) && !vm_is_replica_copy(vm) && !vm->tests_replica;
+		sum->uncovered += !jobs && !vm_is_replica_copy(vm) && !vm->tests_replica;
 	}
 	sum->targets = (uint32_t)b->n_targets;
 	sum->jobs = (uint32_t)b->n_jobs;
@@ -539,6 +529,6 @@ void view_backup_summary(const struct view *v, Hv__StatusResponse *s)
 	view_running_jobs(v->c, sum);
 	add_full_targets(v->c, s);
 	add_warnings(v->c, s);
-	warn_of_pauses(v->c, s);
+	warn_of_pauses(first_paused, n_paused, s);
 	view_copies_summary(v->c, s);
 }

@@ -9,7 +9,6 @@
 #include "resource/state/firewall.h"
 
 #define IS(BODY) (cmd->body_case == HV__COMMAND__BODY_##BODY)
-#define CHOSEN_BY_TAGS (TOPIC(BACKUPS) | TOPIC(RULES) | TOPIC(FIREWALL))
 
 /* No VM waits for room or for a better host, so room that is freed or taken moves none. */
 static bool is_calm(const struct cluster *c)
@@ -47,7 +46,8 @@ static uint32_t topics_of_attributes(const struct cluster *c, const Hv__VmSet *s
 		const char *key = set->attributes[i]->key;
 
 		if (attribute_is_tags(key))
-			topics |= CHOSEN_BY_TAGS | (has_tag_rules(c) ? TOPIC(VMS) : 0);
+			topics |= TOPIC(BACKUPS) | TOPIC(FIREWALL) |
+				  (tags_concern_rules(c, set) ? TOPIC(RULES) | TOPIC(VMS) : 0);
 		else if (attribute_is_firewall(key))
 			topics |= TOPIC(FIREWALL) | TOPIC(VMS);
 		else if (!attribute_is_label(key))
@@ -98,6 +98,8 @@ uint32_t effects_beyond(const struct cluster *c, const Hv__Command *cmd)
 		return 0;
 	if (IS(VM_SET))
 		topics &= topics_of_attributes(c, cmd->vm_set);
+	if (IS(FIREWALL_SET) || IS(FIREWALL_REMOVE)) /* no placement reads the groups */
+		topics &= ~TOPIC(VMS);
 	if (IS(VM_REMOVE) && vm && !vm->n_rules)
 		topics &= TOPIC(VMS);
 	if (name && stays_with_vm(c, cmd, vm))

@@ -4,6 +4,7 @@
 #include "clusterd/requests/backup_gates.h"
 #include "clusterd/views/view_backup_runs.h"
 #include "resource/state/alert.h"
+#include "resource/state/job_index.h"
 #include "tests/unit/backup_world.h"
 
 #define SUMMARY(name) HV__BACKUP_JOB_ADD__SUMMARY__##name
@@ -305,6 +306,32 @@ Test(brain_backup_summary, each_target_gets_its_retention)
 	cr_assert(commit->keep->hourly == 24 && !commit->keep->monthly);
 	cr_assert(copy->verb == VERB(COPY) && copy->keep->monthly == 12 && !copy->keep->hourly);
 	cr_assert_str_eq(copy->keep->time_zone, "Europe/Berlin");
+}
+
+Test(brain_backup_summary, the_index_of_tags_finds_the_jobs_that_cover_a_vm)
+{
+	static char *const lists[] = {"", "a", "b", "a,b", "c"};
+	const size_t count = ARRAY_SIZE(lists);
+	unsigned covered = 0;
+
+	with_job(SUMMARY(ALWAYS), "");
+	for (size_t i = 0; i < count * count * count; i++) {
+		Hv__BackupJobAdd job = job_of_all();
+		_cleanup_(job_index_done) struct job_index index = {0};
+
+		job.tags = lists[i % count];
+		job.all = !*job.tags;
+		job.excluded_tags = lists[i / count % count];
+		job.excluded_vms = (char *[]){"db1"};
+		job.n_excluded_vms = i % 2;
+		SEND(BACKUP_JOB_ADD, backup_job_add, job);
+		vm_set(w, "db1", "tags", i < count * count ? "none" : lists[i / count / count]);
+		index = job_index_new(w->c);
+		cr_expect_eq(job_index_covering(&index, vm(w, "db1")),
+			     jobs_covering(w->c, vm(w, "db1")), "%zu", i);
+		covered += jobs_covering(w->c, vm(w, "db1")) != 0;
+	}
+	cr_expect(covered > count && covered < count * count * count / 2, "%u", covered);
 }
 
 Test(brain_backup_summary, level_17_knows_none_of_it)

@@ -15,6 +15,42 @@ bool attribute_is_label(const char *key)
 	return attribute_is_tags(key) || strcmp(key, "notes") == 0;
 }
 
+bool attributes_are_labels(const Hv__VmSet *set)
+{
+	for (size_t i = 0; i < set->n_attributes; i++)
+		if (!attribute_is_label(set->attributes[i]->key))
+			return false;
+	return true;
+}
+
+char *tags_in_play(const struct cluster *c, const Hv__VmSet *set)
+{
+	const struct vm *vm = cluster_vm_by_name(c, set->name);
+	char *all = vm ? tags_union(NULL, NULL) : NULL;
+
+	for (size_t i = 0; all && i < set->n_attributes; i++) {
+		const Hv__KeyValue *pair = set->attributes[i];
+		_cleanup_free_ char *given =
+		    attribute_is_tags(pair->key) ? tags_parse(pair->value) : hv_xstrdup("");
+		_cleanup_free_ char *before = all;
+		_cleanup_free_ char *more =
+		    tags_union(given, strcmp(pair->key, "tags") == 0 ? vm->tags : NULL);
+
+		all = given ? tags_union(before, more) : NULL;
+	}
+	return all;
+}
+
+bool tags_concern_rules(const struct cluster *c, const Hv__VmSet *set)
+{
+	_cleanup_free_ char *tags = tags_in_play(c, set);
+
+	for (size_t i = 0; i < c->n_rules; i++)
+		if (c->rules[i]->tags && (!tags || tags_have_any(c->rules[i]->tags, tags)))
+			return true;
+	return false;
+}
+
 char *tags_after(const char *tags, const char *key, const char *value)
 {
 	_cleanup_free_ char *given = tags_parse(value);

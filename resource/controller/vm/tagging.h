@@ -17,6 +17,11 @@
 
 bool attribute_is_tags(const char *key);
 bool attribute_is_label(const char *key);
+bool attributes_are_labels(const Hv__VmSet *set);
+/* The tags that an unchecked command may give or take. NULL: its VM is unknown, or a tag is malformed. The caller frees. */
+char *tags_in_play(const struct cluster *c, const Hv__VmSet *set);
+/* May it bring its VM into a rule, or take it out? */
+bool tags_concern_rules(const struct cluster *c, const Hv__VmSet *set);
 
 /* The list after a checked attribute, or after those of a command. The caller frees. */
 char *tags_after(const char *tags, const char *key, const char *value);

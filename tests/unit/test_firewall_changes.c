@@ -1,0 +1,386 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The laws of work that follows the change: it gives what the same work on everything gives, and leaves the rest alone. */
+#include "clusterd/effects/trial_nics.h"
+#include "clusterd/firewall/mirror.h"
+#include "hypervisor/firewall/record.h"
+#include "resource/effects/excerpt.h"
+#include "tests/unit/firewall_world.h"
+#include "tests/unit/trial_world.h"
+
+#define VMS 24
+#define STEPS 500
+#define PICK(n) ((unsigned)rand_r(&seed) % (unsigned)(n))
+#define ANY_OF(...) ((char *[]){__VA_ARGS__})[PICK(ARRAY_SIZE(((char *[]){__VA_ARGS__})))]
+
+static unsigned seed = 1;
+static struct firewall_mirror mirror;
+static Hv__FilterRecord *record;    /* hypervisord's */
+static Hv__HvFirewallChange *parts; /* likewise */
+static bool plan_may_differ;
+static size_t shares_sent, parts_sent;
+
+static char *numbered(unsigned number)
+{
+	static char name[16];
+
+	snprintf(name, sizeof(name), "vm%u", number);
+	return name;
+}
+
+static void add_numbered(unsigned number)
+{
+	_cleanup_buffer_ struct buffer nics = {0};
+
+	for (unsigned k = 0; k < 1 + (number % 5 == 0); k++)
+		buffer_printf(
+		    &nics,
+		    "<interface type='bridge'><mac address='52:54:00:%02x:%02x:%02x'/><source "
+		    "bridge='br%u'/></interface>",
+		    k, number / 256, number % 256, (number + k) % 2);
+	SENT(VM_ADD, described(numbered(number), number % 3 ? "" : "red", nics.data));
+}
+
+static void add_network(char *name, char *bridge, char *subnet)
+{
+	Hv__NetworkAdd net = HV__NETWORK_ADD__INIT;
+	Hv__Subnets subnets = HV__SUBNETS__INIT;
+
+	subnets.subnets = &subnet;
+	subnets.n_subnets = 1;
+	net.name = name;
+	net.bridge = bridge;
+	net.subnets = &subnets;
+	SENT(NETWORK_ADD, &net);
+}
+
+static void begin(void)
+{
+	with_projects();
+	add_network("front", "br0", "10.1.0.0/16");
+	for (unsigned i = 0; i < VMS; i++)
+		add_numbered(i);
+	cr_assert_eq(cluster_vm_count(w->c), VMS);
+	record = filter_record_new();
+}
+
+static void end(void)
+{
+	message_freep(&tried);
+	message_freep(&record);
+	firewall_mirror_forget(&mirror);
+	kept_cache_done(kept_cache_main());
+	free_world();
+}
+
+TestSuite(changes, .init = begin, .fini = end, .timeout = 300);
+
+/* ---- random commands */
+
+static char *random_group(void)
+{
+	return ANY_OF("a", "b", "c", "d", "e", "red:f");
+}
+
+static char *random_tag(void)
+{
+	return ANY_OF("app", "bad", "db", "web", "t1", "t2", "t3", "t4");
+}
+
+static char *random_peer(void)
+{
+	switch (PICK(6)) {
+	case 0:
+		return hv_xasprintf("vm:vm%u%s", PICK(VMS), PICK(4) ? "" : "@front");
+	case 1:
+		return hv_xasprintf("group:%s", random_group());
+	case 2:
+		return hv_xstrdup(ANY_OF("project:red", "10.1.0.0/28"));
+	default:
+		return hv_xasprintf("tag:%s", random_tag());
+	}
+}
+
+static Hv__FirewallSet *random_group_command(void)
+{
+	const char *group = random_group();
+	_cleanup_buffer_ struct buffer line = {0};
+
+	buffer_printf(&line, "%s %s",
+		      !cluster_firewall_group(w->c, group) ? "add"
+		      : PICK(3)				   ? "set"
+							   : "replace",
+		      group);
+	for (unsigned n = PICK(3) + 1; n > 0; n--) {
+		_cleanup_free_ char *peer = random_peer();
+		const unsigned kind = PICK(20);
+
+		if (kind < 10)
+			buffer_printf(&line, " %s=tcp/%u,from=%s",
+				      ANY_OF("allow", "allow", "deny", "block"), 80 + PICK(2),
+				      peer);
+		else if (kind < 14)
+			buffer_printf(&line, " tag=%s", random_tag());
+		else if (kind < 18)
+			buffer_printf(&line, " %svm=vm%u", kind < 17 ? "" : "-", PICK(VMS));
+		else
+			buffer_printf(&line, " %s", ANY_OF("project=red", "network=front"));
+	}
+	return group_command(line.data);
+}
+
+static Hv__VmSet *attribute_command(const char *key, const char *value)
+{
+	Hv__VmSet *set = MESSAGE_NEW(vm_set);
+
+	message_set(&set->name, numbered(PICK(VMS)));
+	MESSAGE_APPEND(set, attributes, MESSAGE_NEW(key_value));
+	message_set(&set->attributes[0]->key, key);
+	message_set(&set->attributes[0]->value, value);
+	return set;
+}
+
+/* One about tags or groups. */
+static Hv__Command *random_command(void)
+{
+	const unsigned kind = PICK(20);
+	Hv__Command *cmd = MESSAGE_NEW(command);
+
+	if (kind < 10) {
+		cmd->body_case = HV__COMMAND__BODY_VM_SET;
+		cmd->vm_set = attribute_command(ANY_OF("tags", "tags+", "tags-"), random_tag());
+	} else if (kind < 18) {
+		cmd->body_case = HV__COMMAND__BODY_FIREWALL_SET;
+		cmd->firewall_set = random_group_command();
+	} else {
+		cmd->body_case = HV__COMMAND__BODY_FIREWALL_REMOVE;
+		cmd->firewall_remove = MESSAGE_NEW(firewall_remove);
+		cmd->firewall_remove->force = true;
+		message_set(&cmd->firewall_remove->name, random_group());
+	}
+	return cmd;
+}
+
+static void change_something_else(void)
+{
+	const unsigned number = PICK(VMS), kind = PICK(40);
+
+	if (!cluster_vm_by_name(w->c, numbered(number)))
+		add_numbered(number);
+	else if (kind < 4)
+		vm_remove(w, numbered(number), false);
+	else if (kind < 12)
+		put(numbered(number), "guard", ANY_OF("on", "off", "mac"));
+	else if (kind < 16)
+		put(numbered(number), "firewall", PICK(2) ? "none" : random_group());
+	else if (kind < 20)
+		assign(numbered(number), ANY_OF("red", "blue", "", ""));
+	else if (kind < 22)
+		vm_start(w, numbered(number), "");
+	else if (kind == 22)
+		add_network("back", "br1", "10.2.0.0/16");
+}
+
+/* ---- the firewall that hypervisord has */
+
+static void take(void *user _unused_, const Hv__HvRequest *req)
+{
+	_cleanup_(firewall_news_done) struct firewall_news news = {0};
+
+	cr_assert_eq(req->body_case, HV__HV_REQUEST__BODY_FIREWALL_CHANGE);
+	shares_sent += req->firewall_change->n_come;
+	parts_sent++;
+	firewall_change_gather(&parts, req->firewall_change);
+	if (req->firewall_change->more)
+		return;
+	plan_may_differ |= filter_record_change(record, parts, &news);
+	message_freep(&parts);
+	parts = NULL;
+}
+
+static void turn(void)
+{
+	firewall_mirror_send(&mirror, w->c, kept_cache_main(), take, NULL);
+}
+
+static bool are_equal(const ProtobufCMessage *a, const ProtobufCMessage *b)
+{
+	const ProtobufCBinaryData x = message_pack(a), y = message_pack(b);
+	const bool equal = x.len == y.len && memcmp(x.data, y.data, x.len) == 0;
+
+	free(x.data);
+	free(y.data);
+	return equal;
+}
+
+static bool catches_up(void)
+{
+	_cleanup_message_ Hv__HvFirewall *whole = NULL;
+
+	do
+		turn();
+	while (firewall_mirror_lags(&mirror, kept_cache_main()));
+	whole = firewall_message(w->c, kept_cache_main());
+	return !parts && are_equal(&whole->base, &record->wanted->base);
+}
+
+static void put_tap(unsigned number)
+{
+	_cleanup_free_ char *mac = hv_xasprintf("52:54:00:00:00:%02x", number),
+			    *name = hv_xasprintf("hvt%012u", number);
+	Hv__FilterTap tap = HV__FILTER_TAP__INIT;
+
+	tap.name = name;
+	tap.uuid = vm(w, numbered(number))->uuid;
+	tap.mac = mac;
+	tap.bridge = number % 2 ? "br1" : "br0";
+	cr_assert(filter_record_put(record, &tap, 1));
+}
+
+Test(changes, their_sum_is_the_whole_firewall_and_no_change_of_the_plan_is_missed)
+{
+	unsigned spared = 0;
+
+	put_tap(3);
+	put_tap(4);
+	for (int step = 0; step < 4 * STEPS; step++) {
+		_cleanup_message_ Hv__FilterPlan *before = filter_record_plan(record),
+						 *after = NULL;
+
+		plan_may_differ = false;
+		for (unsigned n = PICK(3) + 1; n > 0; n--) {
+			_cleanup_message_ Hv__Command *cmd = random_command();
+
+			sent(cmd->body_case, cmd->vm_start);
+			change_something_else();
+		}
+		cr_assert(catches_up(), "step %d", step);
+		after = filter_record_plan(record);
+		cr_assert(plan_may_differ || are_equal(&before->base, &after->base), "step %d",
+			  step);
+		spared += !plan_may_differ;
+	}
+	cr_expect(spared > STEPS && spared < 3 * STEPS + STEPS / 2, "%u", spared);
+}
+
+static void add_many(void)
+{
+	for (unsigned i = VMS; i < 700; i++)
+		add_numbered(i);
+	must(firewall("add a tag=app allow=ping,from=tag:db"));
+}
+
+Test(changes, a_tag_sends_one_share_and_a_group_those_of_its_vms)
+{
+	add_many();
+	cr_assert(catches_up());
+
+	shares_sent = 0;
+	must(put("vm7", "tags", "db"));
+	cr_assert(catches_up());
+	cr_expect_eq(shares_sent, 1);
+	must(firewall("add b tag=db vm=vm8 allow=ping"));
+	cr_assert(catches_up());
+	cr_expect_eq(shares_sent, 3);
+}
+
+Test(changes, a_large_one_takes_several_turns_and_counts_at_once)
+{
+	_cleanup_message_ Hv__HvFirewall *before = NULL;
+
+	add_many();
+	cr_assert(catches_up());
+	before = message_copy(&record->wanted->base);
+	add_network("back", "br1", "10.2.0.0/16");
+	must(put("vm699", "tags", "db"));
+
+	turn();
+	cr_assert(firewall_mirror_is_busy(&mirror));
+	cr_expect(are_equal(&before->base, &record->wanted->base));
+	must(put("vm699", "tags", "app"));
+	must(firewall("add b project=red allow=ping,from=tag:app"));
+	vm_remove(w, "vm698", false);
+	cr_expect(catches_up());
+}
+
+Test(changes, a_malformed_share_changes_nothing)
+{
+	_cleanup_(firewall_news_done) struct firewall_news news = {0};
+	Hv__HvFirewallChange change = HV__HV_FIREWALL_CHANGE__INIT;
+	Hv__FilterPolicy none = HV__FILTER_POLICY__INIT;
+
+	must(firewall("add a vm=vm1"));
+	cr_assert(catches_up());
+	change.groups = &none;
+	change.come = &(ProtobufCBinaryData){2, (uint8_t *)"\x0a\x7f"};
+	change.n_come = 1;
+
+	cr_expect(!firewall_change_apply(record->wanted, &change, &news));
+	cr_expect(catches_up());
+}
+
+/* ---- the effects */
+
+/* `e` NULL: on the whole state. The caller frees. */
+static char *effects_on(const struct excerpt *e, const Hv__Command *cmd, uint32_t topics)
+{
+	_cleanup_message_ Hv__ForecastTrial *q = MESSAGE_NEW(forecast_trial);
+	struct image *state = e ? brain_encode_excerpt(w->c, e) : brain_encode(w->c);
+	_cleanup_message_ Hv__TryResponse *answer = NULL;
+
+	q->proposer = 1;
+	q->topics = topics;
+	MESSAGE_APPEND(q, commands, MESSAGE_NEW(trial_command));
+	q->commands[0]->command = message_copy(&cmd->base);
+	q->commands[0]->prepared = true;
+	answer = trial_answer(q, state);
+	image_unref(state);
+	return answer->n_obstacles ? NULL : hv_xstrdup(lines_of(answer->effects));
+}
+
+Test(changes, an_excerpt_has_the_effects_of_a_new_vm)
+{
+	Hv__KeyValue tags = HV__KEY_VALUE__INIT, *list = &tags;
+	_cleanup_(excerpt_done) struct excerpt e = {0};
+	_cleanup_free_ char *whole = NULL, *part = NULL;
+	Hv__Command cmd;
+
+	must(firewall("add wide project=red allow=any"));
+	must(firewall("add db tag=db allow=tcp/5432"));
+	cmd = command_of(HV__COMMAND__BODY_VM_ADD, described("new", "red", NIC("ff", "br1")));
+	tags.key = "tags";
+	tags.value = "db";
+	cmd.vm_add->attributes = &list;
+	cmd.vm_add->n_attributes = 1;
+	cmd.vm_add->started = false;
+
+	cr_assert(effects_excerpt(w->c, &cmd, effects_beyond(w->c, &cmd), &e) && !e.vms.count);
+	whole = effects_on(NULL, &cmd, ~TOPIC(PROTECTION));
+	part = effects_on(&e, &cmd, effects_beyond(w->c, &cmd));
+	cr_expect(strstr(whole, "stays OPEN") && strcmp(whole, part) == 0, "%s", part);
+}
+
+Test(changes, an_excerpt_has_the_effects_of_the_whole_state)
+{
+	unsigned with_effects = 0, vms = 0, excerpts = 0;
+
+	for (int step = 0; step < STEPS; step++) {
+		_cleanup_message_ Hv__Command *cmd = random_command();
+		_cleanup_(excerpt_done) struct excerpt e = {0};
+		_cleanup_free_ char *whole = NULL, *part = NULL;
+
+		message_set(&cmd->actor, "root@host1");
+		if (effects_excerpt(w->c, cmd, effects_beyond(w->c, cmd), &e)) {
+			whole = effects_on(NULL, cmd, ~TOPIC(PROTECTION));
+			part = effects_on(&e, cmd, effects_beyond(w->c, cmd) | TOPIC(FIREWALL));
+			cr_assert(!whole || (part && strcmp(whole, part) == 0),
+				  "step %d:\n%s\nbut\n%s", step, whole, part);
+			with_effects += whole && *whole;
+			vms += (unsigned)e.vms.count;
+			excerpts++;
+		}
+		sent(cmd->body_case, cmd->vm_start);
+		change_something_else();
+	}
+	cr_expect(with_effects > STEPS / 10 && vms < excerpts * VMS / 2, "%u, %u of %u",
+		  with_effects, vms, excerpts);
+}
