@@ -13,9 +13,13 @@ FORMER = "22d5769c"
 TIMED = 'for line; do began=${EPOCHREALTIME/./}; hvcluster $line >/dev/null 2>&1 || exit; echo $((${EPOCHREALTIME/./} - began)); done'
 
 
+def times_ms(cluster: Cluster, lines: tuple[str, ...]) -> list[float]:
+    return [int(us) / 1000 for us in cluster.lab.exec("host1", "bash", "-c", TIMED, "-", *lines).stdout.split()]
+
+
 def pair_ms(cluster: Cluster, pair: tuple[str, str]) -> float:
     """Of a command and the one that undoes it."""
-    return sum(map(int, cluster.lab.exec("host1", "bash", "-c", TIMED, "-", *pair).stdout.split())) / 1000
+    return sum(times_ms(cluster, pair))
 
 
 def emit_turns(bench: str, turns: list[dict[str, float]]) -> None:
