@@ -22,6 +22,19 @@ static ProtobufCBinaryData copy_of(ProtobufCBinaryData packed)
 	return (ProtobufCBinaryData){packed.len, hv_xmemdup(packed.data, packed.len)};
 }
 
+static void note_gone_group(Hv__HvFirewallChange *to, const char *name)
+{
+	const size_t count = to->n_groups;
+
+	MESSAGE_APPEND(to, gone_groups, hv_xstrdup(name));
+	to->n_groups = 0;
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(to->groups[i]->name, name) == 0)
+			message_freep(&to->groups[i]);
+		else
+			to->groups[to->n_groups++] = to->groups[i];
+}
+
 void firewall_change_gather(Hv__HvFirewallChange **whole, const Hv__HvFirewallChange *part)
 {
 	Hv__HvFirewallChange *to = *whole;
@@ -31,10 +44,10 @@ void firewall_change_gather(Hv__HvFirewallChange **whole, const Hv__HvFirewallCh
 		*whole = message_copy(&part->base);
 		return;
 	}
-	if (part->groups) {
-		message_freep(&to->groups);
-		to->groups = message_copy(&part->groups->base);
-	}
+	for (size_t i = 0; i < part->n_gone_groups; i++)
+		note_gone_group(to, part->gone_groups[i]);
+	for (size_t i = 0; i < part->n_groups; i++)
+		MESSAGE_APPEND(to, groups, message_copy(&part->groups[i]->base));
 	for (size_t i = 0; i < part->n_gone; i++)
 		firewall_shares_append(&to->gone, &to->n_gone, copy_of(part->gone[i]));
 	for (size_t i = 0; i < part->n_come; i++)
@@ -59,29 +72,63 @@ static void join(Hv__FilterVm *vm, uint32_t group)
 		vm->groups[vm->n_groups++] = group;
 }
 
-static void replace_groups(Hv__HvFirewall *f, const Hv__FilterPolicy *given)
+static void drop_group(Hv__FilterPolicy *p, const char *name)
 {
-	_cleanup_message_ Hv__FilterPolicy *other = message_copy(&given->base);
-	Hv__FilterPolicy *p = f->policy, former = *p;
-	_cleanup_free_ uint32_t *places = hv_xcalloc(p->n_groups + 1, sizeof(*places));
-	bool have_moved = false;
+	const uint32_t at = place_of_group(p, name);
 
-	for (size_t i = 0; i < p->n_groups; i++) {
-		places[i] = place_of_group(other, p->groups[i]->name);
-		have_moved |= places[i] != i;
-	}
-	for (size_t i = 0; have_moved && i < f->n_vms; i++) {
+	if (at != NO_GROUP)
+		memmove(p->groups + at, p->groups + at + 1, (--p->n_groups - at) * sizeof(void *));
+}
+
+static void put_group(Hv__FilterPolicy *p, Hv__FilterGroup *g)
+{
+	const size_t at = LOWER_BOUND(i, p->n_groups, strcmp(p->groups[i]->name, g->name) < 0);
+
+	if (place_of_group(p, g->name) == NO_GROUP)
+		memmove(p->groups + at + 1, p->groups + at, (p->n_groups++ - at) * sizeof(void *));
+	p->groups[at] = g;
+}
+
+static void renumber(Hv__HvFirewall *f, const uint32_t *places, size_t n_places)
+{
+	for (size_t i = 0; i < f->n_vms; i++) {
 		Hv__FilterVm *vm = f->vms[i];
 		const size_t count = vm->n_groups;
 
 		vm->n_groups = 0;
 		for (size_t k = 0; k < count; k++)
-			join(vm, vm->groups[k] < p->n_groups ? places[vm->groups[k]] : NO_GROUP);
+			join(vm, vm->groups[k] < n_places ? places[vm->groups[k]] : NO_GROUP);
 	}
-	p->groups = other->groups;
-	p->n_groups = other->n_groups;
-	other->groups = former.groups;
-	other->n_groups = former.n_groups;
+}
+
+static void change_groups(Hv__HvFirewall *f, const Hv__HvFirewallChange *change)
+{
+	Hv__FilterPolicy *p = f->policy, next = *p;
+	_cleanup_free_ uint32_t *places = hv_xcalloc(p->n_groups + 1, sizeof(*places));
+	bool have_moved = false;
+
+	next.groups = hv_xcalloc(p->n_groups + change->n_groups + 1, sizeof(void *));
+	for (size_t i = 0; i < p->n_groups; i++)
+		next.groups[i] = p->groups[i];
+	for (size_t i = 0; i < change->n_gone_groups; i++)
+		drop_group(&next, change->gone_groups[i]);
+	for (size_t i = 0; i < change->n_groups; i++)
+		put_group(&next, change->groups[i]);
+	for (size_t i = 0; i < change->n_groups; i++) {
+		Hv__FilterGroup **g = &next.groups[place_of_group(&next, change->groups[i]->name)];
+
+		*g = *g == change->groups[i] ? message_copy(&(*g)->base) : *g;
+	}
+	for (size_t i = 0; i < p->n_groups; i++) {
+		places[i] = place_of_group(&next, p->groups[i]->name);
+		have_moved |= places[i] != i;
+		if (places[i] == NO_GROUP || next.groups[places[i]] != p->groups[i])
+			message_freep(&p->groups[i]);
+	}
+	if (have_moved)
+		renumber(f, places, p->n_groups);
+	free(p->groups);
+	*p = next;
 }
 
 /* ---- VMs */
@@ -287,8 +334,8 @@ bool firewall_change_apply(Hv__HvFirewall *f, const Hv__HvFirewallChange *change
 		shares[i] = (struct share){s, i};
 		is_sound &= s && (!s->vm || strcmp(s->vm->uuid, s->uuid) == 0);
 	}
-	if (is_sound && change->groups)
-		replace_groups(f, change->groups);
+	if (is_sound && (change->n_groups || change->n_gone_groups))
+		change_groups(f, change);
 	if (is_sound) {
 		change_peers(f->policy, shares, n_gone, count, news);
 		put_vms(f, shares + n_gone, change->n_come, news);

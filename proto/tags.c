@@ -72,18 +72,36 @@ bool tags_valid(const char *text)
 	return !text || (list && strcmp(list, text) == 0);
 }
 
+static const char *after_tag(const char *at)
+{
+	while (*at && *at != ',')
+		at++;
+	return at + (*at == ',');
+}
+
+/* `tag` ends at `end`. This is asked for each VM and job, so it copies nothing. */
+static bool has_tag(const char *list, const char *tag, char end)
+{
+	for (const char *at = list; at && *at && *at != ','; at = after_tag(at)) {
+		const char *rest = tag;
+
+		for (; *at && *at != ',' && *at == *rest; at++)
+			rest++;
+		if ((!*at || *at == ',') && (!*rest || *rest == end))
+			return true;
+	}
+	return false;
+}
+
 bool tags_have(const char *list, const char *tag)
 {
-	EACH_TAG (one, list)
-		if (strcmp(one, tag) == 0)
-			return true;
-	return false;
+	return has_tag(list, tag, '\0');
 }
 
 bool tags_have_any(const char *list, const char *wanted)
 {
-	EACH_TAG (tag, wanted)
-		if (tags_have(list, tag))
+	for (const char *tag = wanted; tag && *tag && *tag != ','; tag = after_tag(tag))
+		if (has_tag(list, tag, ','))
 			return true;
 	return false;
 }

@@ -148,7 +148,7 @@ static int by_uuid(const void *a, const void *b)
 	return strcmp((*(Hv__FilterVm *const *)a)->uuid, (*(Hv__FilterVm *const *)b)->uuid);
 }
 
-static Hv__FilterGroup *group_of(const struct cluster *c, const struct firewall_group *g)
+Hv__FilterGroup *firewall_group_message(const struct cluster *c, const struct firewall_group *g)
 {
 	Hv__FilterGroup *group = MESSAGE_NEW(filter_group);
 
@@ -164,16 +164,6 @@ static Hv__FilterGroup *group_of(const struct cluster *c, const struct firewall_
 	return group;
 }
 
-Hv__FilterPolicy *firewall_groups_message(const struct cluster *c)
-{
-	const struct firewall *all = cluster_firewall(c);
-	Hv__FilterPolicy *policy = MESSAGE_NEW(filter_policy);
-
-	for (size_t i = 0; i < all->n_groups; i++)
-		MESSAGE_APPEND(policy, groups, group_of(c, &all->groups[i]));
-	return policy;
-}
-
 Hv__HvFirewall *firewall_message(const struct cluster *c, const struct kept_cache *kept)
 {
 	const bool needs_nics = firewall_needs_nics(c);
@@ -181,7 +171,10 @@ Hv__HvFirewall *firewall_message(const struct cluster *c, const struct kept_cach
 	struct set peers;
 
 	peers_begin(&peers);
-	m->policy = firewall_groups_message(c);
+	m->policy = MESSAGE_NEW(filter_policy);
+	for (size_t i = 0; i < cluster_firewall(c)->n_groups; i++)
+		MESSAGE_APPEND(m->policy, groups,
+			       firewall_group_message(c, &cluster_firewall(c)->groups[i]));
 	m->vms = hv_xcalloc(cluster_vm_count(c) + 1, sizeof(*m->vms));
 	for (size_t i = 0; i < cluster_vm_count(c); i++) {
 		m->vms[m->n_vms] = add_vm(c, needs_nics ? kept : NULL, cluster_vm_at(c, i), &peers);

@@ -5,13 +5,13 @@
 
 #include "clusterd/requests/kept_cache.h"
 #include "proto/filter.pb-c.h"
+#include "resource/state/firewall.h"
 
 #define FIREWALL_MESSAGE_MAX (HV_HV_FRAME_MAX - 4096)
 
 /* The peers have the NICs that the cache has read. */
 Hv__HvFirewall *firewall_message(const struct cluster *c, const struct kept_cache *kept);
-/* Its groups alone. */
-Hv__FilterPolicy *firewall_groups_message(const struct cluster *c);
+Hv__FilterGroup *firewall_group_message(const struct cluster *c, const struct firewall_group *g);
 /* What the VM adds to it, or for "" the networks. `kept` is NULL unless firewall_needs_nics(). */
 Hv__FilterShare *firewall_share(const struct cluster *c, const struct kept_cache *kept,
 				const char *uuid);

@@ -91,7 +91,8 @@ void firewall_mirror_send(struct firewall_mirror *m, const struct cluster *c,
 	condition_set(CONDITION_FIREWALL_TOO_LARGE, "", NULL);
 	change->anew = anew;
 	change->peers_pending = m->pending;
-	change->groups = has_groups ? firewall_groups_message(c) : NULL;
+	if (has_groups)
+		firewall_shares_renew_groups(&m->shares, c, change);
 	change->more = m->shares.n_stale;
 	req.body_case = HV__HV_REQUEST__BODY_FIREWALL_CHANGE;
 	req.firewall_change = change;

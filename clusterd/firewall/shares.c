@@ -8,6 +8,7 @@
 #include "resource/state/firewall.h"
 #include "resource/state/network.h"
 #include "resource/state/record.h"
+#include "resource/state/state_fields.h"
 #include "resource/state/vm_news.h"
 
 #define SHARES_A_TURN 256
@@ -22,6 +23,11 @@ struct vm_share {
 	uint64_t *keys;
 	size_t n_keys;
 	ProtobufCBinaryData packed; /* empty: it adds nothing */
+};
+
+struct sent_group {
+	char *name;
+	uint64_t hash;
 };
 
 /* One way in which the groups use a key. */
@@ -292,6 +298,34 @@ void firewall_shares_renew(struct firewall_shares *s, const struct cluster *c,
 	}
 }
 
+void firewall_shares_renew_groups(struct firewall_shares *s, const struct cluster *c,
+				  Hv__HvFirewallChange *to)
+{
+	const struct firewall *f = cluster_firewall(c);
+	_cleanup_free_ struct sent_group *was = s->groups;
+	const size_t n_was = s->n_groups;
+	size_t k = 0;
+
+	s->groups = hv_xcalloc(f->n_groups + 1, sizeof(*s->groups));
+	s->n_groups = f->n_groups;
+	for (size_t i = 0; i < f->n_groups; i++) {
+		const struct firewall_group *g = &f->groups[i];
+		const uint64_t hash = record_hash(g->n_networks ? cluster_networks_hash(c) : 0,
+						  &record_firewall_group, g);
+		bool is_known;
+
+		while (k < n_was && strcmp(was[k].name, g->name) < 0)
+			MESSAGE_APPEND(to, gone_groups, was[k++].name);
+		is_known = k < n_was && strcmp(was[k].name, g->name) == 0;
+		if (!is_known || was[k].hash != hash)
+			MESSAGE_APPEND(to, groups, firewall_group_message(c, g));
+		s->groups[i] =
+		    (struct sent_group){is_known ? was[k++].name : hv_xstrdup(g->name), hash};
+	}
+	while (k < n_was)
+		MESSAGE_APPEND(to, gone_groups, was[k++].name);
+}
+
 bool firewall_shares_are_too_large(const struct firewall_shares *s)
 {
 	return s->weight > ALL_BYTES_MAX;
@@ -302,6 +336,9 @@ void firewall_shares_done(struct firewall_shares *s)
 	for (size_t i = 0; i < s->all.count; i++)
 		share_free(s->all.items[i]);
 	set_done(&s->all);
+	for (size_t i = 0; i < s->n_groups; i++)
+		free(s->groups[i].name);
+	free(s->groups);
 	free(s->stale);
 	free(s->uses);
 	*s = (struct firewall_shares){0};

@@ -19,6 +19,8 @@ struct firewall_shares {
 	size_t weight;	      /* their bytes; a share that no frame could take counts as too many */
 	struct key_use *uses; /* ascending */
 	size_t n_uses;
+	struct sent_group *groups; /* ascending name */
+	size_t n_groups;
 	uint64_t groups_hash, common_hash, vms_stamp; /* of the state that was looked at last */
 };
 
@@ -31,6 +33,9 @@ void firewall_shares_keep_up(struct firewall_shares *s, const struct cluster *c)
 /* Makes as many stale shares anew as a turn of the loop and a frame allow, and adds those that differ. */
 void firewall_shares_renew(struct firewall_shares *s, const struct cluster *c,
 			   const struct kept_cache *kept, Hv__HvFirewallChange *to);
+/* Adds the groups that differ from those of its last call. */
+void firewall_shares_renew_groups(struct firewall_shares *s, const struct cluster *c,
+				  Hv__HvFirewallChange *to);
 bool firewall_shares_are_too_large(const struct firewall_shares *s);
 void firewall_shares_done(struct firewall_shares *s);
 

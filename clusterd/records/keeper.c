@@ -12,8 +12,8 @@
 #include "resource/state/vm_ties.h"
 
 #define GATHER_US (150 * HV_US_PER_MS) /* changes within this time share one write */
-#define WORK_A_TURN 512
-#define WORK_OF_RECORD 8 /* a comparison counts 1 */
+#define WORK_A_TURN 128		       /* each step of a command waits for a turn */
+#define WORK_OF_RECORD 8	       /* a comparison counts 1 */
 /* Most new VMs are finished sooner, and the disks that a VM has left are deleted sooner. */
 #define SETTLE_US HV_US_PER_S
 /* A former writer may have died with a change: its loss is known within this time. */

@@ -373,11 +373,13 @@ enum hv_rc view_backup_targets(const struct view *v, const Hv__BackupTargetsRequ
 	return HV_OK;
 }
 
+/* `jobs` has for each VM those that cover or exclude it. */
 static Hv__BackupJobInfo *job_info(const struct cluster *c, const struct backup_job *job,
-				   size_t most_vms)
+				   const uint64_t *jobs, size_t most_vms)
 {
 	const struct backups *b = cluster_backups(c);
 	Hv__BackupJobInfo *info = MESSAGE_NEW(backup_job_info);
+	const uint64_t bit = backup_job_bit(job);
 
 	info->name = view_str(job->name);
 	info->target = view_str(job->target);
@@ -398,8 +400,10 @@ static Hv__BackupJobInfo *job_info(const struct cluster *c, const struct backup_
 	view_copies_of_job(c, job, info);
 	view_job_runs(c, job, info);
 	for (size_t i = 0; i < cluster_vm_count(c); i++) {
-		const struct vm *vm = cluster_vm_at(c, i);
+		const struct vm *vm = jobs[i] & bit ? cluster_vm_at(c, i) : NULL;
 
+		if (!vm)
+			continue;
 		if (info->n_excluded_vms < most_vms && (vm->backup.excluded & backup_job_bit(job)))
 			MESSAGE_APPEND(info, excluded_vms, view_str(vm->name));
 		if (!backup_job_covers(job, vm))
@@ -423,16 +427,22 @@ enum hv_rc view_backup_jobs(const struct view *v, const Hv__BackupJobsRequest *r
 	struct view_budget budget = {.left = VIEW_BYTES};
 	Hv__BackupJobsResponse *list = MESSAGE_NEW(backup_jobs_response);
 	const char *name = req ? req->name : "", *after = req ? req->after : "";
+	_cleanup_(job_index_done) struct job_index index = job_index_new(v->c);
+	_cleanup_free_ uint64_t *jobs = hv_xcalloc(cluster_vm_count(v->c) + 1, sizeof(*jobs));
 	bool one = *name;
 
+	for (size_t i = 0; i < cluster_vm_count(v->c); i++)
+		jobs[i] = job_index_covering(&index, cluster_vm_at(v->c, i)) |
+			  cluster_vm_at(v->c, i)->backup.excluded;
 	r->body_case = HV__CONTROL_RESPONSE__BODY_BACKUP_JOBS;
 	r->backup_jobs = list;
 	for (size_t i = 0; i < cluster_backup_job_count(v->c) && !list->more; i++) {
 		const struct backup_job *job = cluster_backup_job_at(v->c, i);
 
 		if (one ? strcmp(job->name, name) == 0 : strcmp(job->name, after) > 0)
-			list->more = !view_add(&budget, &list->jobs, &list->n_jobs,
-					       job_info(v->c, job, one ? SIZE_MAX : JOB_VMS_SHOWN));
+			list->more =
+			    !view_add(&budget, &list->jobs, &list->n_jobs,
+				      job_info(v->c, job, jobs, one ? SIZE_MAX : JOB_VMS_SHOWN));
 	}
 	return HV_OK;
 }

@@ -130,17 +130,13 @@ static bool begin(struct search *s, const Hv__Command *cmd)
 
 static bool is_wanted(const struct search *s, const struct vm *vm)
 {
-	_cleanup_name_list_ struct name_list named = {0};
-
 	if (s->projects.count && vm->project && name_list_has(&s->projects, vm->project))
 		return true;
 	EACH_TAG (tag, s->tags.count ? vm->tags : NULL)
 		if (name_list_has(&s->tags, tag))
 			return true;
-	if (s->groups.count && vm->firewall.groups)
-		named = name_list_read(vm->firewall.groups);
-	for (size_t i = 0; i < named.count; i++)
-		if (name_list_has(&s->groups, named.at[i]))
+	for (size_t i = 0; vm->firewall.groups && i < s->groups.count; i++)
+		if (firewall_is_named(s->groups.at[i], vm))
 			return true;
 	return false;
 }

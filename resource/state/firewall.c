@@ -72,8 +72,10 @@ static void add_use(struct firewall *f, const struct firewall_group *g, char *ke
 {
 	const struct firewall_use use = {key, g, how};
 
-	if (key)
-		set_append(&f->uses, hv_xmemdup(&use, sizeof(use)));
+	if (key && !set_find(&f->uses, &use))
+		set_add(&f->uses, hv_xmemdup(&use, sizeof(use)));
+	else
+		free(key);
 }
 
 static char *peer_of(const struct firewall_group *g, const char *text)
@@ -84,46 +86,95 @@ static char *peer_of(const struct firewall_group *g, const char *text)
 	return fault ? NULL : firewall_peer_name(g->name, &rule);
 }
 
-static void forget_uses(struct firewall *f)
+/* `g` NULL: of all groups. */
+static void forget_uses(struct firewall *f, const struct firewall_group *g)
 {
+	size_t kept = 0;
+
 	for (size_t i = 0; i < f->uses.count; i++) {
-		free(((struct firewall_use *)f->uses.items[i])->key);
-		free(f->uses.items[i]);
+		struct firewall_use *use = f->uses.items[i];
+
+		if (g && use->group != g) {
+			f->uses.items[kept++] = use;
+			continue;
+		}
+		free(use->key);
+		free(use);
 	}
-	set_done(&f->uses);
+	f->uses.count = kept;
+	f->uses.cmp = by_key;
+	f->touched = true;
+}
+
+static void add_uses(struct firewall *f, const struct firewall_group *g)
+{
+	_cleanup_free_ char *project = firewall_group_project(g->name);
+
+	for (size_t k = 0; k < g->n_tags; k++)
+		add_use(f, g, key_new(project, "tag", g->tags[k]), FIREWALL_SELECTS);
+	for (size_t k = 0; k < g->n_projects; k++)
+		add_use(f, g, key_new(project, "project", g->projects[k]), FIREWALL_SELECTS);
+	for (size_t k = 0; k < g->n_allow; k++)
+		add_use(f, g, peer_of(g, g->allow[k]), FIREWALL_ALLOWS);
+	for (size_t k = 0; k < g->n_deny; k++)
+		add_use(f, g, peer_of(g, g->deny[k]), FIREWALL_DENIES);
+	for (size_t k = 0; k < g->n_block; k++)
+		add_use(f, g, peer_of(g, g->block[k]), FIREWALL_DENIES);
+	for (size_t k = 0; k < g->n_except; k++)
+		add_use(f, g, peer_of(g, g->except[k]), FIREWALL_ALLOWS);
 }
 
 void firewall_changed(struct cluster *c)
 {
+	forget_uses(&c->firewall, NULL);
+	for (size_t i = 0; i < c->firewall.n_groups; i++)
+		add_uses(&c->firewall, &c->firewall.groups[i]);
+}
+
+/* Makes room for a group at this place, or takes the one there out. The others keep their uses. */
+static void shift_groups(struct firewall *f, size_t at, bool inserts)
+{
+	_cleanup_free_ size_t *places = hv_xcalloc(f->uses.count + 1, sizeof(*places));
+
+	for (size_t i = 0; i < f->uses.count; i++)
+		places[i] =
+		    (size_t)(((const struct firewall_use *)f->uses.items[i])->group - f->groups);
+	if (inserts)
+		record_list_insert(&f->groups, &f->n_groups, sizeof(*f->groups), at);
+	else
+		record_list_remove(f->groups, &f->n_groups, &record_firewall_group, &f->groups[at]);
+	for (size_t i = 0; i < f->uses.count; i++)
+		((struct firewall_use *)f->uses.items[i])->group =
+		    &f->groups[places[i] < at ? places[i]
+			       : inserts      ? places[i] + 1
+					      : places[i] - 1];
+}
+
+void firewall_swap_group(struct cluster *c, struct firewall_group *g)
+{
 	struct firewall *f = &c->firewall;
+	const size_t at = LOWER_BOUND(i, f->n_groups, strcmp(f->groups[i].name, g->name) < 0);
+	struct firewall_group old;
 
-	forget_uses(f);
-	set_init(&f->uses, by_key);
-	for (size_t i = 0; i < f->n_groups; i++) {
-		const struct firewall_group *g = &f->groups[i];
-		_cleanup_free_ char *project = firewall_group_project(g->name);
+	if (!cluster_firewall_group(c, g->name))
+		shift_groups(f, at, true);
+	forget_uses(f, &f->groups[at]);
+	old = f->groups[at];
+	f->groups[at] = *g;
+	*g = old;
+	add_uses(f, &f->groups[at]);
+}
 
-		for (size_t k = 0; k < g->n_tags; k++)
-			add_use(f, g, key_new(project, "tag", g->tags[k]), FIREWALL_SELECTS);
-		for (size_t k = 0; k < g->n_projects; k++)
-			add_use(f, g, key_new(project, "project", g->projects[k]),
-				FIREWALL_SELECTS);
-		for (size_t k = 0; k < g->n_allow; k++)
-			add_use(f, g, peer_of(g, g->allow[k]), FIREWALL_ALLOWS);
-		for (size_t k = 0; k < g->n_deny; k++)
-			add_use(f, g, peer_of(g, g->deny[k]), FIREWALL_DENIES);
-		for (size_t k = 0; k < g->n_block; k++)
-			add_use(f, g, peer_of(g, g->block[k]), FIREWALL_DENIES);
-		for (size_t k = 0; k < g->n_except; k++)
-			add_use(f, g, peer_of(g, g->except[k]), FIREWALL_ALLOWS);
-	}
-	set_sort(&f->uses); /* equal items do no harm */
-	f->touched = true;
+void firewall_drop_group(struct cluster *c, const struct firewall_group *g)
+{
+	forget_uses(&c->firewall, g);
+	shift_groups(&c->firewall, (size_t)(g - c->firewall.groups), false);
 }
 
 void firewall_done(struct cluster *c)
 {
-	forget_uses(&c->firewall);
+	forget_uses(&c->firewall, NULL);
+	set_done(&c->firewall.uses);
 	record_clear(&record_firewall, &c->firewall);
 }
 
@@ -260,25 +311,27 @@ struct name_list firewall_groups_of(const struct cluster *c, const struct vm *vm
 
 bool firewall_selects(const struct firewall_group *g, const struct vm *vm)
 {
-	if (!g || !may_apply(g->name, vm))
-		return false;
-	EACH_TAG (tag, vm->tags)
-		if (texts_have(g->tags, g->n_tags, tag))
-			return true;
-	return vm->project && texts_have(g->projects, g->n_projects, vm->project);
+	bool selects = g && g->n_projects && vm->project &&
+		       texts_have(g->projects, g->n_projects, vm->project);
+
+	for (size_t i = 0; g && !selects && i < g->n_tags; i++)
+		selects = tags_have(vm->tags, g->tags[i]);
+	return selects && may_apply(g->name, vm);
 }
 
 bool firewall_is_named(const char *group, const struct vm *vm)
 {
-	_cleanup_name_list_ struct name_list named = name_list_read(vm->firewall.groups);
+	const char *text = vm->firewall.groups;
+	_cleanup_name_list_ struct name_list named =
+	    name_list_read(text && strstr(text, group) ? text : NULL);
 
 	return name_list_has(&named, group);
 }
 
 bool firewall_has_vm(const struct firewall_group *g, const struct vm *vm)
 {
-	return g && may_apply(g->name, vm) &&
-	       (firewall_selects(g, vm) || firewall_is_named(g->name, vm));
+	return g && (firewall_selects(g, vm) ||
+		     (firewall_is_named(g->name, vm) && may_apply(g->name, vm)));
 }
 
 bool firewall_lacks(const struct cluster *c, const struct vm *vm, const char *group)

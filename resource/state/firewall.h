@@ -97,7 +97,10 @@ void vm_firewall_done(struct vm_firewall *f);
 #define _cleanup_vm_firewall_ _cleanup_(vm_firewall_done)
 
 /* ---- for the brain */
-/* Call after each change of the groups, before they are read again. */
+/* Stores the group. *g becomes the former one of its name, or is zeroed. */
+void firewall_swap_group(struct cluster *c, struct firewall_group *g);
+void firewall_drop_group(struct cluster *c, const struct firewall_group *g);
+/* Call after any other change of the groups, before they are read again. */
 void firewall_changed(struct cluster *c);
 uint64_t firewall_vm_hash(const struct vm *vm);
 void firewall_done(struct cluster *c);

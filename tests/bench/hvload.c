@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * hvload add COUNT BYTES | set COUNT SECONDS - many commands for the clusterd of this host, over
+ * hvload add COUNT BYTES | define COUNT LIST | set COUNT SECONDS - many commands for the clusterd of this host, over
  * its control protocol, from CLIENTS connections at a time.
  *
  * add: COUNT stopped VMs, each with a domain XML of its own of BYTES bytes.
+ * define: the COUNT stopped VMs of the file LIST, each as "PROJECT TAGS XML-FILE".
  * set: changes the priorities of those VMs for SECONDS.
  *
  * Prints how long commands took, from the request to the answer:
@@ -11,6 +12,7 @@
  */
 #include "base/base.h"
 #include "base/client.h"
+#include "base/file.h"
 #include "proto/ids.h"
 #include "proto/rc.h"
 
@@ -23,8 +25,10 @@
 #define ANSWER_MS 60000
 #define COMMANDS_MAX 1000000 /* of one client */
 
+struct worker;
 struct work {
-	bool add;
+	void (*run)(struct worker *w);
+	const char *list;
 	size_t vms, xml_bytes;
 	uint64_t until_us;
 };
@@ -133,6 +137,33 @@ static void add_vms(struct worker *w)
 	}
 }
 
+static void define_vms(struct worker *w)
+{
+	_cleanup_free_ char *list = file_load(w->work->list, SIZE_MAX / 2, NULL);
+	char *rest = list;
+
+	for (size_t i = 0; rest && i < w->work->vms && !w->failure; i++) {
+		Hv__KeyValue tags = HV__KEY_VALUE__INIT, *attributes[] = {&tags};
+		Hv__Command command = HV__COMMAND__INIT;
+		Hv__VmAdd add = HV__VM_ADD__INIT;
+		_cleanup_free_ char *xml = NULL;
+		const char *path;
+
+		add.project = strsep(&rest, " ");
+		tags.key = (char *)"tags";
+		tags.value = strsep(&rest, " ");
+		path = strsep(&rest, "\n");
+		if (!path || i % CLIENTS != w->number)
+			continue;
+		add.xml = xml = file_load(path, HV_XML_MAX, NULL);
+		add.attributes = attributes;
+		add.n_attributes = 1;
+		command.body_case = HV__COMMAND__BODY_VM_ADD;
+		command.vm_add = &add;
+		ask(w, &command);
+	}
+}
+
 static void set_priorities(struct worker *w)
 {
 	for (size_t round = 1; now_us() < w->work->until_us; round++) {
@@ -161,10 +192,7 @@ static void *work(void *user)
 
 	client_init(&w->client);
 	w->took_us = hv_xcalloc(COMMANDS_MAX, sizeof(*w->took_us));
-	if (w->work->add)
-		add_vms(w);
-	else
-		set_priorities(w);
+	w->work->run(w);
 	client_done(&w->client);
 	return NULL;
 }
@@ -196,14 +224,20 @@ int main(int argc, char **argv)
 {
 	static struct worker workers[CLIENTS];
 	pthread_t threads[CLIENTS];
-	struct work what = {.add = argc == 4 && strcmp(argv[1], "add") == 0};
+	const char *verb = argc == 4 ? argv[1] : "";
+	struct work what = {.run = strcmp(verb, "add") == 0	 ? add_vms
+				   : strcmp(verb, "define") == 0 ? define_vms
+				   : strcmp(verb, "set") == 0	 ? set_priorities
+								 : NULL};
 	int status = 0;
 
-	if (argc != 4 || (!what.add && strcmp(argv[1], "set") != 0)) {
-		fprintf(stderr, "usage: hvload add COUNT BYTES | set COUNT SECONDS\n");
+	if (!what.run) {
+		fprintf(stderr,
+			"usage: hvload add COUNT BYTES | define COUNT LIST | set COUNT SECONDS\n");
 		return 2;
 	}
 	what.vms = strtoul(argv[2], NULL, 10);
+	what.list = argv[3];
 	what.xml_bytes = strtoul(argv[3], NULL, 10);
 	what.until_us = now_us() + strtoul(argv[3], NULL, 10) * HV_US_PER_S;
 	for (unsigned i = 0; i < CLIENTS; i++) {

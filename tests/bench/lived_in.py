@@ -7,18 +7,17 @@ There is a project and an entry of the trash for 20 VMs, a firewall group for 10
 from __future__ import annotations
 
 import contextlib
-import functools
 import json
 import os
 import re
 import shutil
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 
 from labkit import Cluster, Lab, wait_until
 
 NIC = "<interface type='bridge'><source bridge='br0'/><model type='virtio'/><rom enabled='no'/></interface>"
-JOBS_MOST, TRASH_MOST, BATCH = 60, 50, 500
+JOBS_MOST, TRASH_MOST = 60, 50
 
 
 def run_all(cluster: Cluster, lines: list[str], clients: int = 4) -> None:
@@ -50,43 +49,44 @@ def empty_cluster(name: str, build: Path, hosts: int) -> Iterator[Cluster]:
 
 
 def make_guests(lab: Lab, sizes: dict[str, int]) -> list[str]:
-    """By name and MiB. Returns the paths of their XML. Their disks are still to come."""
+    """By name and MiB. Returns the paths of their XML."""
     lab.mkguest("model", options=["--full"], mem=32)
     lab.give_disk("model")
     model = re.sub("<uuid>.*?</uuid>", "", (lab.shared / "model.xml").read_text(encoding="utf-8")).replace("</devices>", NIC + "</devices>")
     for name, mib in sizes.items():
         xml = model.replace("/model.", f"/{name}.").replace("<name>model", f"<name>{name}").replace(">32</memory>", f">{mib}</memory>")
         (lab.shared / f"{name}.xml").write_text(xml, encoding="utf-8")
+        shutil.copy(lab.shared / "model.qcow2", lab.shared / f"{name}.qcow2")
     return [f"/srv/vms/{name}.xml" for name in sizes]
 
 
-def add_stopped(cluster: Cluster, sizes: dict[str, int], options: Callable[[int], str]) -> None:
-    """The disks follow their VMs, because `vm add` compares an existing file with all others."""
-    paths = make_guests(cluster.lab, sizes)
-    run_all(cluster, [f"vm add {path} --stopped {options(i)}".strip() for i, path in enumerate(paths)])
-    for name in sizes:
-        shutil.copy(cluster.lab.shared / "model.qcow2", cluster.lab.shared / f"{name}.qcow2")
+def add_stopped(cluster: Cluster, sizes: dict[str, int]) -> None:
+    run_all(cluster, [f"vm add {path} --stopped --tag app" for path in make_guests(cluster.lab, sizes)])
 
 
 def vm_name(number: int) -> str:
     return f"s{number:05}"
 
 
-def vm_options(first: int, offset: int) -> str:
-    number = first + offset
-    return f"--project p{number // 20} --tag app{number // 10} --tag env{number % 3} --tag night{number // 50 % JOBS_MOST}"
+def add_many(cluster: Cluster, tools: Path, numbers: range) -> None:
+    """Past the command, which compares each new disk with all others."""
+    lab = cluster.lab
+    paths = make_guests(lab, {vm_name(i): 32 for i in numbers})
+    lines = (f"p{i // 20} app{i // 10},env{i % 3},night{i // 50 % JOBS_MOST} {path}\n" for i, path in zip(numbers, paths))
+    (lab.shared / "list").write_text("".join(lines), encoding="utf-8")
+    shutil.copy(tools / "tests/bench/hvload", lab.shared)
+    lab.exec(cluster.host, "/srv/vms/hvload", "define", len(numbers), "/srv/vms/list", timeout=3600)
 
 
-def grow(cluster: Cluster, have: int, count: int) -> None:
-    """Adds stopped VMs, and waits until the hosts have judged them."""
+def grow(cluster: Cluster, tools: Path, have: int, count: int) -> None:
+    """Adds stopped VMs, and waits until the hosts have judged them. `tools` is a build with hvload."""
     def numbers(each: int, most: int = count) -> range:
         return range(min(have // each, most), min(count // each, most))
 
     run_all(cluster, [f"vm create t{i} --memory 32M --disk 4M --stopped --wait" for i in numbers(20, TRASH_MOST)], clients=1)
     run_all(cluster, [f"vm remove t{i} --delete-disks --yes --wait" for i in numbers(20, TRASH_MOST)], clients=1)
     run_all(cluster, [f"project add p{i}" for i in numbers(20)])
-    for first in range(have, count, BATCH):
-        add_stopped(cluster, {vm_name(i): 32 for i in range(first, min(first + BATCH, count))}, functools.partial(vm_options, first))
+    add_many(cluster, tools, numbers(1))
     run_all(cluster, [f"firewall add g{i} --tag app{i} --allow tcp/22,from=10.0.5.0/24 --allow tcp/80,from=tag:app{i // 2}"
                       for i in numbers(10)])
     run_all(cluster, [f"backups job add j{i} --tag night{i} --schedule yearly --keep-last 2" for i in numbers(50, JOBS_MOST)])

@@ -292,11 +292,13 @@ Test(changes, a_large_one_takes_several_turns_and_counts_at_once)
 	before = message_copy(&record->wanted->base);
 	add_network("back", "br1", "10.2.0.0/16");
 	must(put("vm699", "tags", "db"));
+	must(firewall("add brief vm=vm1"));
 
 	turn();
 	cr_assert(firewall_mirror_is_busy(&mirror));
 	cr_expect(are_equal(&before->base, &record->wanted->base));
 	must(put("vm699", "tags", "app"));
+	must(remove_group("brief", true));
 	must(firewall("add b project=red allow=ping,from=tag:app"));
 	vm_remove(w, "vm698", false);
 	cr_expect(catches_up());
@@ -306,11 +308,11 @@ Test(changes, a_malformed_share_changes_nothing)
 {
 	_cleanup_(firewall_news_done) struct firewall_news news = {0};
 	Hv__HvFirewallChange change = HV__HV_FIREWALL_CHANGE__INIT;
-	Hv__FilterPolicy none = HV__FILTER_POLICY__INIT;
 
 	must(firewall("add a vm=vm1"));
 	cr_assert(catches_up());
-	change.groups = &none;
+	change.gone_groups = (char *[]){"a"};
+	change.n_gone_groups = 1;
 	change.come = &(ProtobufCBinaryData){2, (uint8_t *)"\x0a\x7f"};
 	change.n_come = 1;
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* firewall add, set and remove. */
-#include "base/sorted.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/firewall/firewall.h"
 #include "resource/state/journal.h"
@@ -34,21 +33,6 @@ static void keep_replicas(struct cluster *c, const char *actor, const struct fir
 	}
 }
 
-/* Swaps the planned group with the stored one. */
-static void put(struct cluster *c, struct firewall_group *planned)
-{
-	struct firewall *f = &c->firewall;
-	size_t at = LOWER_BOUND(i, f->n_groups, strcmp(f->groups[i].name, planned->name) < 0);
-	struct firewall_group old;
-
-	if (!cluster_firewall_group(c, planned->name))
-		record_list_insert(&f->groups, &f->n_groups, sizeof(old), at);
-	old = f->groups[at];
-	f->groups[at] = *planned;
-	*planned = old;
-	firewall_changed(c);
-}
-
 struct answer admin_firewall_set(struct cluster *c, const char *actor, const Hv__FirewallSet *cmd)
 {
 	const struct firewall_group *old = cluster_firewall_group(c, cmd->name);
@@ -63,7 +47,7 @@ struct answer admin_firewall_set(struct cluster *c, const char *actor, const Hv_
 			    WHY(ADMIN, .subject = actor));
 	if (old)
 		keep_replicas(c, actor, old, &g);
-	put(c, &g);
+	firewall_swap_group(c, &g);
 	for (size_t i = 0; cmd->removed && i < cmd->removed->n_vms; i++)
 		name_group(c, actor, vm_find_name(c, cmd->removed->vms[i]), cmd->name, false);
 	for (size_t i = 0; cmd->added && i < cmd->added->n_vms; i++)
@@ -110,9 +94,7 @@ struct answer admin_firewall_remove(struct cluster *c, const char *actor,
 		if (firewall_has_vm(g, vm))
 			name_group(c, actor, vm, g->name, vm_is_replica_copy(vm));
 	}
-	record_list_remove(c->firewall.groups, &c->firewall.n_groups, &record_firewall_group,
-			   (void *)g);
-	firewall_changed(c);
+	firewall_drop_group(c, g);
 	return answer_ok(0);
 }
 
