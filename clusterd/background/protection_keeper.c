@@ -11,6 +11,7 @@
 #define PAUSE_MIN_US (300 * HV_US_PER_MS) /* changes come in bursts */
 #define PAUSE_FAILED_MIN_US (10 * HV_US_PER_S)
 #define PAUSE_FAILED_MAX_US (300 * HV_US_PER_S)
+#define YIELD_US (500 * HV_US_PER_MS)
 #define RUN_LIMIT_MS 300000
 #define SHORT_RUN_CPU_US (250 * HV_US_PER_MS) /* no request waits for a longer one */
 #define SHORT_RUN_US HV_US_PER_S
@@ -36,6 +37,7 @@ struct protection_keeper {
 	uint64_t runs;
 	uint64_t failed_pause_us; /* 0: the last run has not failed */
 	struct forecast_job *job;
+	uint64_t yields_until_us; /* 0: no VM is being resumed */
 	struct stamp job_stamp;
 	uint64_t began_us, pause_until_us;
 	uint64_t digest; /* of the state that was looked at last */
@@ -98,9 +100,21 @@ static void begin(struct protection_keeper *k, const struct cluster *c)
 	k->job = forecaster_start(k->forecaster, c, &order);
 }
 
+/* A migrated guest stands still until it is resumed, and starting a forecast would take a processor from that. */
+static bool yields(struct protection_keeper *k, const struct cluster *c, uint64_t now_us)
+{
+	if (!cluster_vms_in_state(c, VM_RESUMING))
+		k->yields_until_us = 0;
+	else if (!k->yields_until_us)
+		k->yields_until_us = now_us + YIELD_US;
+	return now_us < k->yields_until_us;
+}
+
 uint64_t protection_keeper_look(struct protection_keeper *k, const struct cluster *c,
 				uint64_t now_us)
 {
+	if (yields(k, c, now_us))
+		return k->yields_until_us;
 	if (k->job)
 		return 0;
 	if (now_us < k->pause_until_us)

@@ -601,8 +601,34 @@ static enum job_step resume_step(struct job *j, virConnectPtr v, struct sight *s
 	return JOB_DONE;
 }
 
+/*
+ * A guest that has arrived stands still meanwhile, so this asks only for its state. libvirt calls it paused by the user
+ * once the migration has ended. The usual look follows, and deals with all else.
+ */
+static void resume_at_once(struct job *j, struct conn *c)
+{
+	_cleanup_lease_ struct conn_lease lease = {0};
+	_cleanup_domain_ virDomainPtr d = NULL;
+	int state, reason;
+
+	conn_lease(c, &lease);
+	d = lease.v ? lookup(lease.v, j) : NULL;
+	if (!d || virDomainGetState(d, &state, &reason, 0) != 0 || state != VIR_DOMAIN_PAUSED ||
+	    reason != VIR_DOMAIN_PAUSED_USER || domain_log_left(j->name))
+		return;
+	filter_survey_before_resume(lease.v, j->uuid);
+	if (atomic_load(&j->cancel))
+		return;
+	doing(j, "virDomainResume");
+	j->began_us = mono_us();
+	activate_resume(d);
+	j->ended_us = mono_us();
+}
+
 enum job_step lifecycle_resume(struct job *j, struct conn *c)
 {
+	if (!j->began_us)
+		resume_at_once(j, c);
 	return lifecycle_after_look(j, c, resume_step);
 }
 
