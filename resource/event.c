@@ -605,6 +605,12 @@ static bool lun_asked_valid(const Hv__LunAsked *ev, const char **ret_why)
 	return true;
 }
 
+static bool observed_valid(const Hv__VmObserved *o, const char **ret_why)
+{
+	TRY(o->node, "observation: no host");
+	return domain_valid(o->domain, ret_why);
+}
+
 bool event_valid(const Hv__Event *ev, const char **ret_why)
 {
 	TRY(ev && ev->proposer, "event: no proposer");
@@ -620,6 +626,7 @@ bool event_valid(const Hv__Event *ev, const char **ret_why)
 		return replica_report_valid(ev->replica_report, ret_why);
 	case HV__EVENT__BODY_TICK:
 	case HV__EVENT__BODY_RAISE_FEATURE:
+	case HV__EVENT__BODY_MIGRATION_ENDING:
 		return true;
 	case HV__EVENT__BODY_NODES_CONFIGURED:
 		return configured_valid(ev->nodes_configured, ret_why);
@@ -630,8 +637,7 @@ bool event_valid(const Hv__Event *ev, const char **ret_why)
 	case HV__EVENT__BODY_NODE_REPORT:
 		return report_valid(ev->node_report, ret_why);
 	case HV__EVENT__BODY_VM_OBSERVED:
-		TRY(ev->vm_observed->node, "observation: no host");
-		return domain_valid(ev->vm_observed->domain, ret_why);
+		return observed_valid(ev->vm_observed, ret_why);
 	case HV__EVENT__BODY_VMS_ABSENT:
 		return absent_valid(ev->vms_absent, ret_why);
 	case HV__EVENT__BODY_OP_RESULT:
@@ -651,8 +657,6 @@ bool event_valid(const Hv__Event *ev, const char **ret_why)
 		return fitness_valid(ev->fitness_seen, ret_why);
 	case HV__EVENT__BODY_MEDIA_PLACES:
 		return media_places_valid(ev->media_places, ret_why);
-	case HV__EVENT__BODY_MIGRATION_ENDING:
-		return true;
 	case HV__EVENT__BODY_LOAD_REPORT:
 		TRY(load_report_valid(ev->load_report), "load: bad uuid, or out of range");
 		return true;

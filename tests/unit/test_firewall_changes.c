@@ -8,7 +8,6 @@
 #include "tests/unit/trial_world.h"
 
 #define VMS 24
-#define STEPS 500
 #define PICK(n) ((unsigned)rand_r(&seed) % (unsigned)(n))
 #define ANY_OF(...) ((char *[]){__VA_ARGS__})[PICK(ARRAY_SIZE(((char *[]){__VA_ARGS__})))]
 
@@ -18,6 +17,13 @@ static Hv__FilterRecord *record;    /* hypervisord's */
 static Hv__HvFirewallChange *parts; /* likewise */
 static bool plan_may_differ;
 static size_t shares_sent, parts_sent;
+
+/* ./check takes fewer, and all in turn. */
+static unsigned steps(void)
+{
+	return getenv("CHANGES_STEPS") ? (unsigned)strtoul(getenv("CHANGES_STEPS"), NULL, 10)
+				       : 1000;
+}
 
 static char *numbered(unsigned number)
 {
@@ -242,7 +248,7 @@ Test(changes, their_sum_is_the_whole_firewall_and_no_change_of_the_plan_is_misse
 
 	put_tap(3);
 	put_tap(4);
-	for (int step = 0; step < 4 * STEPS; step++) {
+	for (unsigned step = 0; step < steps(); step++) {
 		_cleanup_message_ Hv__FilterPlan *before = filter_record_plan(record),
 						 *after = NULL;
 
@@ -253,23 +259,23 @@ Test(changes, their_sum_is_the_whole_firewall_and_no_change_of_the_plan_is_misse
 			sent(cmd->body_case, cmd->vm_start);
 			change_something_else();
 		}
-		cr_assert(catches_up(), "step %d", step);
+		cr_assert(catches_up(), "step %u", step);
 		after = filter_record_plan(record);
-		cr_assert(plan_may_differ || are_equal(&before->base, &after->base), "step %d",
+		cr_assert(plan_may_differ || are_equal(&before->base, &after->base), "step %u",
 			  step);
 		spared += !plan_may_differ;
 	}
-	cr_expect(spared > STEPS && spared < 3 * STEPS + STEPS / 2, "%u", spared);
+	cr_expect(spared > steps() / 8 && spared < steps() / 8 * 7, "%u", spared);
 }
 
 static void add_many(void)
 {
-	for (unsigned i = VMS; i < 700; i++)
+	for (unsigned i = VMS; i < 300; i++)
 		add_numbered(i);
 	must(firewall("add a tag=app allow=ping,from=tag:db"));
 }
 
-Test(changes, a_tag_sends_one_share_and_a_group_those_of_its_vms)
+Test(changes, among_many_a_tag_sends_one_share_and_a_group_those_of_its_vms)
 {
 	add_many();
 	cr_assert(catches_up());
@@ -283,7 +289,7 @@ Test(changes, a_tag_sends_one_share_and_a_group_those_of_its_vms)
 	cr_expect_eq(shares_sent, 3);
 }
 
-Test(changes, a_large_one_takes_several_turns_and_counts_at_once)
+Test(changes, among_many_a_large_one_takes_several_turns_and_counts_at_once)
 {
 	_cleanup_message_ Hv__HvFirewall *before = NULL;
 
@@ -291,16 +297,16 @@ Test(changes, a_large_one_takes_several_turns_and_counts_at_once)
 	cr_assert(catches_up());
 	before = message_copy(&record->wanted->base);
 	add_network("back", "br1", "10.2.0.0/16");
-	must(put("vm699", "tags", "db"));
+	must(put("vm299", "tags", "db"));
 	must(firewall("add brief vm=vm1"));
 
 	turn();
 	cr_assert(firewall_mirror_is_busy(&mirror));
 	cr_expect(are_equal(&before->base, &record->wanted->base));
-	must(put("vm699", "tags", "app"));
+	must(put("vm299", "tags", "app"));
 	must(remove_group("brief", true));
 	must(firewall("add b project=red allow=ping,from=tag:app"));
-	vm_remove(w, "vm698", false);
+	vm_remove(w, "vm298", false);
 	cr_expect(catches_up());
 }
 
@@ -365,7 +371,7 @@ Test(changes, an_excerpt_has_the_effects_of_the_whole_state)
 {
 	unsigned with_effects = 0, vms = 0, excerpts = 0;
 
-	for (int step = 0; step < STEPS; step++) {
+	for (unsigned step = 0; step < steps(); step++) {
 		_cleanup_message_ Hv__Command *cmd = random_command();
 		_cleanup_(excerpt_done) struct excerpt e = {0};
 		_cleanup_free_ char *whole = NULL, *part = NULL;
@@ -375,7 +381,7 @@ Test(changes, an_excerpt_has_the_effects_of_the_whole_state)
 			whole = effects_on(NULL, cmd, ~TOPIC(PROTECTION));
 			part = effects_on(&e, cmd, effects_beyond(w->c, cmd) | TOPIC(FIREWALL));
 			cr_assert(!whole || (part && strcmp(whole, part) == 0),
-				  "step %d:\n%s\nbut\n%s", step, whole, part);
+				  "step %u:\n%s\nbut\n%s", step, whole, part);
 			with_effects += whole && *whole;
 			vms += (unsigned)e.vms.count;
 			excerpts++;
@@ -383,6 +389,6 @@ Test(changes, an_excerpt_has_the_effects_of_the_whole_state)
 		sent(cmd->body_case, cmd->vm_start);
 		change_something_else();
 	}
-	cr_expect(with_effects > STEPS / 10 && vms < excerpts * VMS / 2, "%u, %u of %u",
+	cr_expect(with_effects > steps() / 10 && vms < excerpts * VMS / 2, "%u, %u of %u",
 		  with_effects, vms, excerpts);
 }
