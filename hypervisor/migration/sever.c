@@ -16,6 +16,7 @@
 
 enum { STATE_ESTABLISHED = 1, STATE_SYN_SENT = 2 }; /* states in the kernel's table */
 enum { PROBE_S = 1, PROBES_MAX = 127 };
+#define UNSENT_BYTES (128 << 10) /* of a socket; what is on its way does not count */
 
 /* The connections to look for, and how many were found. */
 struct wanted {
@@ -23,6 +24,7 @@ struct wanted {
 	unsigned first_port, last_port;
 	bool any_attempt, only_attempts;
 	bool count_overdue, count_all; /* in place of shutting down */
+	bool shortens_queues;
 	unsigned long *inodes;
 	size_t count;
 };
@@ -169,6 +171,8 @@ static bool visit_socket(int process, int number, const struct wanted *w)
 	ok = leads_there(path, w);
 	if (w->count_overdue || w->only_attempts) /* a fresh attempt may be another VM's */
 		ok = ok && is_overdue(fd);
+	if (ok && w->shortens_queues)
+		setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &(int){UNSENT_BYTES}, sizeof(int));
 	ok = ok && (w->count_overdue || w->count_all || shutdown(fd, SHUT_RDWR) == 0);
 	close(fd);
 	return ok;
@@ -263,6 +267,11 @@ static unsigned visit_links(const struct data_links *l, struct wanted w)
 bool data_links_exist(const struct data_links *l)
 {
 	return visit_links(l, (struct wanted){.count_all = true}) > 0;
+}
+
+bool data_links_shorten_queues(const struct data_links *l)
+{
+	return visit_links(l, (struct wanted){.count_all = true, .shortens_queues = true}) > 0;
 }
 
 bool data_links_are_overdue(const struct data_links *l)

@@ -44,6 +44,11 @@ bool data_links_exist(const struct data_links *l);
  * Turns keepalive on, because a QEMU that waits for a disk's reply sends nothing.
  */
 bool data_links_are_overdue(const struct data_links *l);
+/*
+ * QEMU counts as sent what waits in its sockets, up to 4 MiB in each, and the paused guest waits for all of that. This
+ * keeps those queues short. False: there is no such connection.
+ */
+bool data_links_shorten_queues(const struct data_links *l);
 unsigned data_links_sever(const struct data_links *l);
 
 #endif
