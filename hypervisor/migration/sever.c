@@ -5,18 +5,20 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <linux/tcp.h>
 #include <netdb.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 enum { STATE_ESTABLISHED = 1, STATE_SYN_SENT = 2 }; /* states in the kernel's table */
 enum { PROBE_S = 1, PROBES_MAX = 127 };
-#define UNSENT_BYTES (128 << 10) /* of a socket; what is on its way does not count */
+/* What waits in a socket, without what is on its way. A shorter queue wakes QEMU so often that a fast line idles. */
+enum { UNSENT_US = 12000, UNSENT_BYTES_MIN = 128 << 10, UNSENT_BYTES_MAX = 1 << 30 };
 
 /* The connections to look for, and how many were found. */
 struct wanted {
@@ -155,6 +157,19 @@ static bool is_overdue(int fd)
 	       (info.tcpi_retransmits || info.tcpi_probes > 1);
 }
 
+static void shorten_queue(int fd)
+{
+	struct tcp_info info = {0};
+	socklen_t len = sizeof(info);
+	uint64_t bytes;
+
+	if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) != 0 || !info.tcpi_busy_time)
+		return;
+	bytes = info.tcpi_bytes_acked * UNSENT_US / info.tcpi_busy_time;
+	bytes = MIN(MAX(bytes, (uint64_t)UNSENT_BYTES_MIN), (uint64_t)UNSENT_BYTES_MAX);
+	setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &(int){(int)bytes}, sizeof(int));
+}
+
 /*
  * The socket is copied into this process and checked again, because the descriptor's number may be
  * reused by then.
@@ -172,7 +187,7 @@ static bool visit_socket(int process, int number, const struct wanted *w)
 	if (w->count_overdue || w->only_attempts) /* a fresh attempt may be another VM's */
 		ok = ok && is_overdue(fd);
 	if (ok && w->shortens_queues)
-		setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &(int){UNSENT_BYTES}, sizeof(int));
+		shorten_queue(fd);
 	ok = ok && (w->count_overdue || w->count_all || shutdown(fd, SHUT_RDWR) == 0);
 	close(fd);
 	return ok;
@@ -269,9 +284,9 @@ bool data_links_exist(const struct data_links *l)
 	return visit_links(l, (struct wanted){.count_all = true}) > 0;
 }
 
-bool data_links_shorten_queues(const struct data_links *l)
+void data_links_shorten_queues(const struct data_links *l)
 {
-	return visit_links(l, (struct wanted){.count_all = true, .shortens_queues = true}) > 0;
+	visit_links(l, (struct wanted){.count_all = true, .shortens_queues = true});
 }
 
 bool data_links_are_overdue(const struct data_links *l)

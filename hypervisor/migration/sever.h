@@ -46,9 +46,9 @@ bool data_links_exist(const struct data_links *l);
 bool data_links_are_overdue(const struct data_links *l);
 /*
  * QEMU counts as sent what waits in its sockets, up to 4 MiB in each, and the paused guest waits for all of that. This
- * keeps those queues short. False: there is no such connection.
+ * limits each queue to what its socket sends in a few milliseconds.
  */
-bool data_links_shorten_queues(const struct data_links *l);
+void data_links_shorten_queues(const struct data_links *l);
 unsigned data_links_sever(const struct data_links *l);
 
 #endif

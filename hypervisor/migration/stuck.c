@@ -24,7 +24,6 @@
 #include <unistd.h>
 
 enum { FIRST_PORT = 49152, LAST_PORT = 49215 }; /* libvirt's defaults */
-enum { QUEUE_LOOKS = 10 };
 enum { LOOKS = 4 }; /* at least so many, because this process may have stood still, too */
 
 /* Shared by the thread and by whoever began it; the last user frees it. */
@@ -43,8 +42,7 @@ struct stuck_watch {
 
 /* The thread's state between looks. */
 struct memory {
-	unsigned queue_looks; /* until the queues are shortened again, for a call that began anew */
-	pid_t pid;	      /* QEMU's process; not positive: there is none */
+	pid_t pid; /* QEMU's process; not positive: there is none */
 	struct stuck_look look;
 	unsigned same; /* how often the same was seen in a row, and since when */
 	uint64_t since_us;
@@ -255,10 +253,7 @@ static void look_at_links(struct stuck_watch *w, struct memory *m, bool cancel)
 	if (atomic_load(&w->spared))
 		return;
 	l.qemu = m->pid;
-	if (m->queue_looks)
-		m->queue_looks--;
-	else if (data_links_shorten_queues(&l))
-		m->queue_looks = QUEUE_LOOKS;
+	data_links_shorten_queues(&l);
 	m->aborted = cancel || atomic_load(&w->abort) ? m->aborted + 1 : 0;
 	if (is_silent(&l, limit_ms, &m->silent)) {
 		atomic_compare_exchange_strong(&w->result, &(int){STUCK_FINE}, STUCK_SILENT);
