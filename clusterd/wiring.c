@@ -336,7 +336,11 @@ static void send_host_setup(struct clusterd *d, const struct cluster *c, bool cu
 		memory_budget_reconcile(&d->memory, c, driver_self(d->driver), to_hypervisord, d);
 		watchlist_send_networks(d->watchlist, c, &d->list);
 		watchlist_send_devices(d->watchlist, c, driver_self(d->driver));
+	}
+	/* hypervisord waits for the rest of a change that has begun. */
+	if (current || firewall_mirror_is_busy(&d->firewall))
 		firewall_mirror_send(&d->firewall, c, kept_cache_main(), to_hypervisord, d);
+	if (current) {
 		firewall_mirror_confirm(&d->firewall, c, to_hypervisord, d);
 		dhcp_mirror_send(&d->dhcp, c, kept_cache_main(), driver_self(d->driver),
 				 to_hypervisord, d);
@@ -506,6 +510,8 @@ static void on_settled(void *user)
 	    (!kept_cache_fill(kept_cache_main(), c) ||
 	     (hv_client_up(d->hv) && (firewall_mirror_lags(&d->firewall, kept_cache_main()) ||
 				      dhcp_mirror_lags(&d->dhcp, c, kept_cache_main())))))
+		at_us = deadline_sooner(at_us, mono_us() + INDEX_PAUSE_US);
+	if (!current && hv_client_up(d->hv) && firewall_mirror_is_busy(&d->firewall))
 		at_us = deadline_sooner(at_us, mono_us() + INDEX_PAUSE_US);
 	arm_due(d, at_us);
 	control_set_current(d->control, current);

@@ -13,7 +13,8 @@
 
 #define SHARES_A_TURN 256
 #define SHARE_BYTES_MAX (HV_HV_FRAME_MAX / 8) /* also ends a part */
-#define ALL_BYTES_MAX (2 * (size_t)HV_HV_FRAME_MAX)
+#define ALL_BYTES_MAX                                                                              \
+	((size_t)HV_HV_FRAME_MAX / 4 * 3) /* beyond it the whole message is measured */
 
 struct vm_share {
 	char uuid[HV_UUID_LEN + 1]; /* empty: the networks' */
@@ -199,19 +200,20 @@ void firewall_shares_look(struct firewall_shares *s, const struct cluster *c,
 {
 	const bool is_first = !s->common_hash;
 	const uint64_t common_hash = common_hash_of(c, kept);
+	const bool changes_all = common_hash != s->common_hash;
 	size_t count;
 
 	if (is_first) {
 		set_init(&s->all, by_uuid);
 		share_of(s, "");
 	}
-	for (size_t i = 0; common_hash != s->common_hash && i < s->all.count; i++)
+	for (size_t i = 0; changes_all && i < s->all.count; i++)
 		outdate(s, s->all.items[i]);
 	s->common_hash = common_hash;
 	if (is_first || s->groups_hash != cluster_firewall(c)->hash)
 		look_at_groups(s, cluster_firewall(c));
 	s->groups_hash = cluster_firewall(c)->hash;
-	if (is_first || !vm_news_since(c, s->vms_stamp, &count))
+	if (changes_all || !vm_news_since(c, s->vms_stamp, &count))
 		look_at_all_vms(s, c, kept);
 	else
 		for (size_t age = 0; age < count; age++)
