@@ -54,6 +54,8 @@ static void take_vm(struct search *s, const struct vm *vm)
 		return;
 	groups = firewall_groups_of(s->c, vm);
 	add_all(&s->found->groups, groups.at, groups.count);
+	if (vm->task && vm->task->other)
+		take_vm(s, cluster_vm(s->c, vm->task->other));
 }
 
 /* `parts` may be NULL. */

@@ -3,6 +3,7 @@
 #include "clusterd/effects/trial_nics.h"
 #include "clusterd/firewall/mirror.h"
 #include "hypervisor/firewall/record.h"
+#include "proto/vmfiles.pb-c.h"
 #include "resource/effects/excerpt.h"
 #include "tests/unit/firewall_world.h"
 #include "tests/unit/trial_world.h"
@@ -184,6 +185,10 @@ static void change_something_else(void)
 		vm_start(w, numbered(number), "");
 	else if (kind == 22)
 		add_network("back", "br1", "10.2.0.0/16");
+	else if (kind < 26)
+		all_succeed(w);
+	else if (kind < 32) /* or soon every change would concern most VMs */
+		remove_group(random_group(), true);
 }
 
 /* ---- the firewall that hypervisord has */
@@ -310,6 +315,15 @@ Test(changes, among_many_a_large_one_takes_several_turns_and_counts_at_once)
 	cr_expect(catches_up());
 }
 
+Test(changes, a_vm_that_came_before_the_first_group_can_be_a_peer)
+{
+	cr_assert(catches_up());
+	SENT(VM_ADD, described("new", "", NIC("ff", "br7")));
+	cr_assert(catches_up());
+	must(firewall("add a vm=vm1 deny=any,from=vm:new"));
+	cr_expect(catches_up());
+}
+
 Test(changes, a_malformed_share_changes_nothing)
 {
 	_cleanup_(firewall_news_done) struct firewall_news news = {0};
@@ -365,6 +379,39 @@ Test(changes, an_excerpt_has_the_effects_of_a_new_vm)
 	whole = effects_on(NULL, &cmd, ~TOPIC(PROTECTION));
 	part = effects_on(&e, &cmd, effects_beyond(w->c, &cmd));
 	cr_expect(strstr(whole, "stays OPEN") && strcmp(whole, part) == 0, "%s", part);
+}
+
+static void begin_task(Hv__VmTask task, const ProtobufCMessage *data)
+{
+	task.data = message_pack(data);
+	must(SENT(VM_TASK, &task));
+	free(task.data.data);
+}
+
+Test(changes, an_excerpt_has_the_original_of_a_clone_that_is_being_made)
+{
+	_cleanup_message_ Hv__VmSet *set = attribute_command("tags", "db");
+	const Hv__Command cmd = command_of(HV__COMMAND__BODY_VM_SET, set);
+	_cleanup_(excerpt_done) struct excerpt e = {0};
+	_cleanup_free_ char *part = NULL;
+	Hv__VmTask task = HV__VM_TASK__INIT;
+
+	message_set(&set->name, "vm1");
+	must(firewall("add db tag=db allow=tcp/5432"));
+	task.kind = "template";
+	task.name = "vm0";
+	begin_task(task, &((Hv__VmTemplate)HV__VM_TEMPLATE__INIT).base);
+	task.kind = "clone";
+	task.name = "copy";
+	task.other = "vm0";
+	task.create = described("copy", "", "");
+	task.new_uuid = true;
+	begin_task(task, &((Hv__VmFiles)HV__VM_FILES__INIT).base);
+
+	cr_assert(effects_excerpt(w->c, &cmd, effects_beyond(w->c, &cmd), &e));
+	cr_expect(set_find(&e.vms, vm(w, "vm0")));
+	part = effects_on(&e, &cmd, effects_beyond(w->c, &cmd));
+	cr_expect(part && *part);
 }
 
 Test(changes, an_excerpt_has_the_effects_of_the_whole_state)
