@@ -18,6 +18,7 @@
 /* A folder's time changes when dpkg replaces one of its files. */
 static const char *const software_files[] = {
     "/usr/sbin/{libvirtd,virtqemud}",
+    "/run/{libvirtd,virtqemud}.pid", /* a changed file counts for libvirt from its next start */
     "/usr/lib/*/libvirt/connection-driver",
     "/usr/share/libvirt/cpu_map",
     "/etc/libvirt/qemu.conf",

@@ -29,7 +29,7 @@ static void begin(void)
 {
 	cr_assert(mkdtemp(root));
 	shell("mkdir -p usr/bin usr/sbin usr/lib/x86_64-linux-gnu/qemu usr/share/qemu/firmware "
-	      "etc/libvirt opt;"
+	      "etc/libvirt opt run;"
 	      "touch usr/bin/qemu-system-x86_64 usr/sbin/libvirtd etc/libvirt/qemu.conf opt/qemu "
 	      "usr/share/qemu/firmware/60.json");
 	xml = hv_xasprintf("<domain><devices><emulator>%s/opt/qemu</emulator></devices></domain>",
@@ -69,6 +69,7 @@ Test(accepted, it_ends_with_a_change_of_the_software)
 	    "echo >>usr/bin/qemu-system-x86_64",
 	    "echo >>usr/sbin/libvirtd",
 	    "echo >>etc/libvirt/qemu.conf",
+	    "echo 7 >run/libvirtd.pid",
 	    "echo >>opt/qemu",
 	    "sleep 0.02; touch usr/lib/x86_64-linux-gnu/qemu/ui-spice-core.so",
 	    "rm usr/share/qemu/firmware/60.json"};
