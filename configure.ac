@@ -60,6 +60,13 @@ AC_SUBST([systemdsystemunitdir])
 AC_ARG_ENABLE([werror], [AS_HELP_STRING([--enable-werror], [warnings are errors])])
 
 HV_CFLAGS="-std=gnu17 -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wswitch-enum -Wvla -Wundef -Wformat=2 -Wno-unused-parameter -fno-strict-aliasing -fvisibility=hidden"
+dnl From GCC 15 on, {0} clears only a union's first member. protobuf-c's initializers and its parser need the whole union cleared.
+AC_MSG_CHECKING([whether $CC takes -fzero-init-padding-bits])
+given_CFLAGS=$CFLAGS
+CFLAGS="$CFLAGS -Werror -fzero-init-padding-bits=all"
+AC_COMPILE_IFELSE([AC_LANG_SOURCE([[extern int any;]])], [HV_CFLAGS="$HV_CFLAGS -fzero-init-padding-bits=all"; AC_MSG_RESULT([yes])],
+	[AC_MSG_RESULT([no])])
+CFLAGS=$given_CFLAGS
 AS_IF([test "x$enable_werror" = xyes], [HV_CFLAGS="$HV_CFLAGS -Werror"])
 dnl Relocating the sanitizers' tables would double the page faults of each start, and labs start thousands of programs.
 AS_CASE([$enable_sanitize], [yes|trap], [HV_CFLAGS="$HV_CFLAGS -fsanitize=address,undefined -fno-sanitize-recover=undefined -fno-omit-frame-pointer"

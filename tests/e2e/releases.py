@@ -43,6 +43,13 @@ def alone(folder):
         yield
 
 
+def whole_unions():
+    """The flag that configure.ac adds for a new GCC, and that former releases lack."""
+    flag = "-fzero-init-padding-bits=all"
+    tried = subprocess.run(["gcc", flag, "-fsyntax-only", "-xc", os.devnull], capture_output=True, check=False)
+    return f" {flag}" if tried.returncode == 0 else ""
+
+
 def build(folder, key, unpack, timed=False):
     """folder/src/build, made by unpack() and tests/build unless it is there for this key."""
     with alone(folder):
@@ -52,6 +59,7 @@ def build(folder, key, unpack, timed=False):
             shutil.rmtree(src, ignore_errors=True)
             unpack(src)
             flags, tools = ("-O2 -g1", TIMED_TOOLS) if timed else ("-O0", "")
+            flags += whole_unions()
             done = subprocess.run([TOP / "tests/with-ccache", src / "tests/build", "build", f"CFLAGS={flags}"], capture_output=True,
                                   text=True, check=False, env=dict(os.environ, MAKE_GOAL=f"all noinst_PROGRAMS={tools}"))
             assert done.returncode == 0, done.stderr
