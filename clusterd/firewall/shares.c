@@ -267,8 +267,8 @@ static size_t replace(struct firewall_shares *s, struct vm_share *share, const H
 		free(is.data);
 		return 0;
 	}
-	share->packed = is_empty ? (ProtobufCBinaryData){0}
-				 : (ProtobufCBinaryData){is.len, hv_xmemdup(is.data, is.len)};
+	share->packed.len = is_empty ? 0 : is.len;
+	share->packed.data = is_empty ? NULL : hv_xmemdup(is.data, is.len);
 	s->weight += weight_of(share->packed) - weight_of(was);
 	if (was.len)
 		firewall_shares_append(&to->gone, &to->n_gone, was);
