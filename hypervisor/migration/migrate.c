@@ -9,6 +9,7 @@
 #include "hypervisor/migration/carry_send.h"
 #include "hypervisor/migration/migrate_call.h"
 #include "hypervisor/migration/migrate_hint.h"
+#include "hypervisor/migration/replaced_disk.h"
 #include "hypervisor/migration/stuck.h"
 #include "hypervisor/migration/turn_bitmap.h"
 #include "hypervisor/migration/via_copy.h"
@@ -418,6 +419,9 @@ static enum job_step begin(struct job *j, struct migration *m, virDomainPtr d, s
 	fault = tls_fault(j);
 	if (fault)
 		return job_finish(j, HV_REFUSED, "no encrypted migration: %s", fault);
+	fault = replaced_disk_obstacle(j->uuid, xml);
+	if (fault)
+		return job_finish(j, HV_REFUSED, "%s", fault);
 	if (!m->copy.owes && carry_send_is_due(&m->layers, j, xml)) {
 		check_path(j, m);
 		return carry_send_layers(&m->layers, j, d,

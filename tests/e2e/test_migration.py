@@ -79,6 +79,20 @@ def test_a_guest_goes_there_and_back_with_its_memory(lab, cluster):
     assert len(boots(lab, "db")) == 1, "one boot, in which no heartbeat is missing"
 
 
+@pytest.mark.parametrize("replace", ["cp db.qcow2 new; mv new db.qcow2", "mv db.qcow2 old; cp old db.qcow2"], ids=["deleted", "renamed"])
+def test_a_guest_whose_disk_file_was_replaced_stays_until_the_disk_is_moved(lab, cluster, replace):
+    db = Writer(cluster, "db", "/srv/vms/db.qcow2")
+    lab.exec("host1", "sh", "-ec", f"cd /srv/vms; mkdir saved; {replace}")
+    db.write()
+    said = cluster.run("vm", "migrate", "db", "host2", "--wait", check=False)
+    assert said.returncode and "/srv/vms/db.qcow2 was replaced" in said.stderr
+
+    cluster.run("disk", "move", "db", "vda", "/srv/vms/saved", "--wait")
+    cluster.run("vm", "migrate", "db", "host2", "--wait")
+    db.disks = [f"/srv/vms/{file.relative_to(lab.shared)}" for file in lab.shared.glob("saved/*/vda.qcow2")]
+    assert db.disks and db.check() == "host2"
+
+
 @pytest.mark.parametrize("records", [2**11, 2**14])
 def test_memory_and_disks_pass_changes_of_the_key(lab, cluster, records):
     """A record has 4 KiB of memory, or 16 of a disk. GnuTLS refuses more than 8 changes in a second."""
