@@ -3,9 +3,11 @@
 
 #include "base/clock.h"
 #include "base/size.h"
+#include "base/text.h"
 #include "hypervisor/backup/bitmap.h"
 #include "hypervisor/migration/channels.h"
 #include "hypervisor/migration/migrate.h"
+#include "hypervisor/xml/live_xml.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -97,6 +99,21 @@ static void keep_cap(virDomainPtr d, struct steering *s)
 		s->verdict = STEER_CAPPED;
 }
 
+/*
+ * Before 9.0 QEMU's emulation misses writes to pages that a second pass has sent, and the guest arrives damaged. With
+ * the usual pause an idle operating system seldom needs one. A machine without an APIC runs none.
+ */
+static bool fears_second_pass(virDomainPtr d)
+{
+	_cleanup_free_ char *xml = live_xml(d, 0);
+	unsigned long qemu = 0;
+
+	if (!xml || !text_starts(xml, "<domain type='qemu'") ||
+	    strstr(xml, "<feature policy='disable' name='apic'/>"))
+		return false;
+	return virConnectGetVersion(virDomainGetConnect(d), &qemu) != 0 || qemu < 9000000;
+}
+
 /* A pause above QEMU's default was somebody's choice. One that is `under_way` may have grown already. */
 static void set_first_pause(virDomainPtr d, struct steering *s, bool under_way)
 {
@@ -105,7 +122,10 @@ static void set_first_pause(virDomainPtr d, struct steering *s, bool under_way)
 
 	if (!c->max_pause_ms || virDomainMigrateGetMaxDowntime(d, &ms, 0) != 0)
 		return;
-	wanted = under_way || ms > PAUSE_USUAL_MS ? ms : PAUSE_FIRST_MS;
+	if (under_way || ms > PAUSE_USUAL_MS)
+		wanted = ms;
+	else
+		wanted = fears_second_pass(d) ? PAUSE_USUAL_MS : PAUSE_FIRST_MS;
 	if (wanted > c->max_pause_ms)
 		wanted = c->max_pause_ms;
 	if (wanted == ms || virDomainMigrateSetMaxDowntime(d, wanted, 0) == 0)
