@@ -28,6 +28,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define FLOWS_BYTES (2 << 20) /* by then all connections stand */
+
 enum { LOOK, CALLING, WATCH, SETTLE, DELIVER };
 
 /* The job's state between steps. */
@@ -131,6 +133,7 @@ static void watch_guest(struct job *j, struct migration *m)
 {
 	uint64_t paused_us = m->call ? atomic_load(&m->call->paused_us) : 0;
 
+	stuck_memory_flows(m->watch, m->call && m->steering.progress.memory_sent >= FLOWS_BYTES);
 	if (m->steering.disks_stalled ||
 	    (!paused_us && is_older(m->steering.mirrors_us, MIRROR_STALL_MS)) ||
 	    is_older(paused_us, (uint64_t)j->terms->max_pause_ms + STUCK_PAUSE_MS))
@@ -183,6 +186,7 @@ static enum job_step again(struct job *j, struct migration *m)
 	}
 	m->rpc = m->exists = m->falls_back = false;
 	stuck_arm(m->watch, 0);
+	stuck_memory_flows(m->watch, false);
 	j->phase = LOOK;
 	return job_wait(j, MIGRATE_PAUSE_MS);
 }

@@ -33,7 +33,7 @@ struct stuck_watch {
 	const atomic_bool *cancel; /* guarded by the lock; NULL: the thread ends */
 	atomic_int result;	   /* enum stuck_result */
 	atomic_uint silence_ms;
-	atomic_bool abort, spared, stalls;
+	atomic_bool abort, spared, stalls, flows;
 	struct data_links links;
 	atomic_int err;
 	char uuid[HV_UUID_LEN + 1];
@@ -253,7 +253,8 @@ static void look_at_links(struct stuck_watch *w, struct memory *m, bool cancel)
 	if (atomic_load(&w->spared))
 		return;
 	l.qemu = m->pid;
-	data_links_shorten_queues(&l);
+	if (atomic_load(&w->flows))
+		data_links_shorten_queues(&l);
 	m->aborted = cancel || atomic_load(&w->abort) ? m->aborted + 1 : 0;
 	if (is_silent(&l, limit_ms, &m->silent)) {
 		atomic_compare_exchange_strong(&w->result, &(int){STUCK_FINE}, STUCK_SILENT);
@@ -341,6 +342,12 @@ void stuck_arm(struct stuck_watch *w, uint32_t silence_ms)
 	atomic_store(&w->stalls, false);
 	atomic_store(&w->result, STUCK_FINE);
 	atomic_store(&w->silence_ms, silence_ms);
+}
+
+void stuck_memory_flows(struct stuck_watch *w, bool flows)
+{
+	if (w)
+		atomic_store(&w->flows, flows);
 }
 
 void stuck_spare_links(struct stuck_watch *w)
