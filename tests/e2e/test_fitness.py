@@ -76,6 +76,7 @@ def test_hosts_that_cannot_start_a_vm(lab):
 
     lab.off("host1")
     cluster.host = "host2"
+    cluster.wait_node("host1", "offline")  # web may have left before, because its bridge there is down
     wait_until(lambda: cluster.vms()["web"]["node"] == "host3" and cluster.vms()["web"]["state"] == "running", PATIENCE, "web on host3")
     assert lab.exec("host2", "test", "-e", "/var/log/libvirt/qemu/web.log", check=False).returncode, "host2 was not tried"
     assert cluster.vms()["db"]["state"] == "blocked", "host3's file of the same name is not its disk"
