@@ -270,7 +270,7 @@ Test(changes, their_sum_is_the_whole_firewall_and_no_change_of_the_plan_is_misse
 			  step);
 		spared += !plan_may_differ;
 	}
-	cr_expect(spared > steps() / 8 && spared < steps() / 8 * 7, "%u", spared);
+	cr_expect(spared > steps() / 4 && spared < steps() / 8 * 7, "%u", spared);
 }
 
 static void add_many(void)
