@@ -17,7 +17,7 @@
 
 enum { STATE_ESTABLISHED = 1, STATE_SYN_SENT = 2 }; /* states in the kernel's table */
 enum { PROBE_S = 1, PROBES_MAX = 127 };
-/* What waits in a socket, without what is on its way. A shorter queue wakes QEMU so often that a fast line idles. */
+/* The limit of a socket's queue of unsent bytes. A shorter queue wakes QEMU so often that a fast line idles. */
 enum { UNSENT_US = 12000, UNSENT_BYTES_MIN = 128 << 10, UNSENT_BYTES_MAX = 1 << 30 };
 
 /* The connections to look for, and how many were found. */

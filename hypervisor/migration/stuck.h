@@ -68,7 +68,7 @@ struct stuck_watch *stuck_begin(const char *uuid, const char *target_uri, const 
 void stuck_arm(struct stuck_watch *w, uint32_t silence_ms);
 /* QEMU has other connections to the ports of migrations, so none of those is shut down. */
 void stuck_spare_links(struct stuck_watch *w);
-/* While it does, the sockets' queues are kept short. Doing so while connections are made has crashed QEMU 7.2. */
+/* The sockets' queues are kept short only while memory flows: QEMU 7.2 can crash if that is done while it connects. */
 void stuck_memory_flows(struct stuck_watch *w, bool flows);
 /* The call is being aborted, for whatever reason. */
 void stuck_abort(struct stuck_watch *w);
