@@ -167,9 +167,9 @@ static char *use_of_image(const struct reader *r, const struct kept *k)
 		keeps_owner |=
 		    tree_is(label, NULL, "model", "dac") && tree_is(label, NULL, "relabel", "no");
 	}
-	return hv_xasprintf(USE_QEMU "%s%s%s%s%s", k->use == KEPT_READ_ONLY ? "" : USE_WRITE,
+	return hv_xasprintf(USE_QEMU "%s%s%s%s%s%s", k->use == KEPT_READ_ONLY ? "" : USE_WRITE,
 			    k->raw ? "" : USE_IMAGE, k->raw || k->base_named ? "" : USE_CHAIN,
-			    keeps_owner ? USE_OWNER : "", stamp);
+			    k->qcow2 ? USE_QCOW2 : "", keeps_owner ? USE_OWNER : "", stamp);
 }
 
 static void read_kept(const struct reader *r, const struct kept *k)

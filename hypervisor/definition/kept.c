@@ -174,6 +174,7 @@ static void read_disk(xmlNodePtr disk, struct kept_list *list)
 			    .target = (char *)device_key(disk),
 			    .optional = by_policy || medium_is_spare(disk),
 			    .spare = !by_policy && medium_is_spare(disk),
+			    .qcow2 = tree_is(disk, "driver", "type", "qcow2"),
 			    .raw = tree_is(disk, "driver", "type", "raw") ||
 				   tree_is(disk, "driver", "type", "")};
 
@@ -186,11 +187,13 @@ static void read_disk(xmlNodePtr disk, struct kept_list *list)
 	like.use = KEPT_READ_ONLY;
 	for (xmlNodePtr n = disk; (n = tree_child(n, "backingStore"));) {
 		like.raw = tree_is(n, "format", "type", "raw");
+		like.qcow2 = tree_is(n, "format", "type", "qcow2");
 		like.base_named = tree_child(n, "backingStore") != NULL;
 		add_source(list, like, tree_child(n, "source"));
 	}
 	for (xmlNodePtr n = NULL; !tree_child(disk, "backingStore") && (n = bases_next(disk, n));) {
 		like.raw = tree_is(n, NULL, "format", "raw");
+		like.qcow2 = tree_is(n, NULL, "format", "qcow2");
 		like.original = base_is_original(n);
 		add_path(list, like, tree_get(n, NULL, "file"));
 	}

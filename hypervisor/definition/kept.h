@@ -62,6 +62,7 @@ struct kept {
 	char *volume; /* the whole name of `image`, with its place; else NULL */
 	char *target; /* "vda" */
 	bool raw;     /* its bytes are the guest's, even if they look like an image's header */
+	bool qcow2;   /* the XML names that format */
 	bool base_named; /* a <backingStore> names its base, or is empty */
 	bool device;	 /* `path` is that of a block device */
 	bool original;	 /* a base of another product, which keeps its owner (originals.h) */

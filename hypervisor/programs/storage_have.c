@@ -12,10 +12,11 @@
 #include <unistd.h>
 
 #define CHAIN_MAX 200 /* libvirt's own limit */
+#define NO_HEADER "is no qcow2 image: its header is gone, or it has another format"
 
 struct use {
 	const struct qemu_user *user; /* NULL: QEMU does not open the path */
-	bool writes, image, chain;
+	bool writes, image, chain, qcow2;
 	uint32_t *codes;
 };
 
@@ -23,6 +24,7 @@ struct use {
 struct links {
 	char *base, *data_file;
 	char base_format[IMAGE_FORMAT_SIZE];
+	bool no_header, corrupt; /* of the image itself */
 };
 
 static void links_done(struct links *links)
@@ -86,6 +88,8 @@ static struct links links_of(const struct qemu_user *user, const char *path)
 	}
 	if (fd < 0)
 		return links;
+	links.no_header = image_lacks_header(fd);
+	links.corrupt = image_is_marked(fd, IMAGE_CORRUPT);
 	links.base = image_base_is_remote(fd) ? NULL : image_base(fd, path);
 	links.data_file = image_data_file(fd, path);
 	image_base_format(fd, links.base_format);
@@ -100,11 +104,24 @@ static char *lack_linked(const struct use *use, const char *relation, const char
 	return how ? hv_xasprintf("%s %.200s, which %s", relation, path, how) : NULL;
 }
 
+/* QEMU reads an image that it has marked as corrupt, but does not write to it. */
+static char *lack_soundness(const struct use *use, const struct links *links, const char *path,
+			    unsigned depth)
+{
+	if (links->no_header && depth)
+		return hv_xasprintf("lies on %.200s, which " NO_HEADER, path);
+	if (links->no_header)
+		return hv_xstrdup(NO_HEADER);
+	return links->corrupt && use->writes && !depth
+		   ? hv_xstrdup("is marked as corrupt ('qemu-img check -r all' may repair it)")
+		   : NULL;
+}
+
 /* The bytes of a raw base are a guest's, even if they look like a header. */
 static char *lack_in_chain(const struct use *use, const char *top)
 {
 	_cleanup_free_ char *path = hv_xstrdup(top);
-	bool format_known = true;
+	bool format_known = true, qcow2 = use->qcow2;
 
 	for (unsigned depth = 0; depth <= CHAIN_MAX; depth++) {
 		_cleanup_(links_done) struct links links = links_of(use->user, path);
@@ -117,12 +134,16 @@ static char *lack_in_chain(const struct use *use, const char *top)
 			    "lies on %.200s, whose format its overlay does not name "
 			    "('qemu-img rebase -u -F' adds it)",
 			    path);
-		obstacle = lack_linked(use, "has data in", links.data_file, use->writes && !depth);
+		obstacle = qcow2 ? lack_soundness(use, &links, path, depth) : NULL;
+		if (!obstacle)
+			obstacle =
+			    lack_linked(use, "has data in", links.data_file, use->writes && !depth);
 		if (!obstacle && use->chain)
 			obstacle = lack_linked(use, "lies on", links.base, false);
 		if (obstacle || !use->chain || !links.base || strcmp(links.base_format, "raw") == 0)
 			return obstacle;
 		format_known = *links.base_format;
+		qcow2 = strcmp(links.base_format, "qcow2") == 0;
 		free(path);
 		path = steal_ptr(links.base);
 	}
@@ -167,6 +188,7 @@ char *path_lack(struct path_user *known, const char *letters, const char *path, 
 				.writes = has_letter(letters, USE_WRITE),
 				.image = has_letter(letters, USE_IMAGE),
 				.chain = has_letter(letters, USE_CHAIN),
+				.qcow2 = has_letter(letters, USE_QCOW2),
 				.codes = ret_codes};
 	_cleanup_free_ char *obstacle = NULL;
 

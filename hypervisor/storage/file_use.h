@@ -9,6 +9,7 @@
 #define USE_QEMU "q"  /* QEMU opens it, and has no rights but its user's */
 #define USE_WRITE "w" /* it is written to */
 #define USE_IMAGE "i" /* it may be a qcow2 image with an external data file */
+#define USE_QCOW2 "h" /* it must have the header of a qcow2 image */
 #define USE_CHAIN "c" /* the bases that its header names are opened too, at any depth */
 #define USE_OWNER "o" /* the definition forbids libvirt to change its owner */
 #define USE_STAMP "@" /* it is an original, and must have the "BYTES:WRITTEN_NS" that follow */

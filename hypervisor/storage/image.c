@@ -74,6 +74,14 @@ bool image_size(int fd, uint64_t *ret_bytes)
 	return true;
 }
 
+bool image_lacks_header(int fd)
+{
+	struct qcow2_header h;
+	const ssize_t len = pread(fd, &h, sizeof(h), 0);
+
+	return len >= 0 && (len != sizeof(h) || memcmp(h.magic, "QFI\xfb", 4) != 0);
+}
+
 bool image_is_marked(int fd, enum image_mark mark)
 {
 	struct qcow2_header h;

@@ -38,6 +38,8 @@ void image_base_format(int fd, char ret[IMAGE_FORMAT_SIZE]);
 char *image_data_file(int fd, const char *path);
 /* The size that the guest sees. False: the file is no qcow2 image. */
 bool image_size(int fd, uint64_t *ret_bytes);
+/* Is it certainly no qcow2 image? A read that fails proves nothing. */
+bool image_lacks_header(int fd);
 /* The incompatible features of a qcow2 header. */
 enum image_mark {
 	IMAGE_DIRTY = 1,   /* the refcounts are to be rebuilt */

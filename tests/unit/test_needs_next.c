@@ -50,9 +50,9 @@ Test(needs_next, a_header_is_followed_where_the_xml_ends)
 	const char *two = VM(DISK(QCOW2("file='/a'") "<backingStore><format type='qcow2'/>"
 						     "<source file='/b'/></backingStore>"));
 
-	cr_assert(needs(two, NEED_FILE, "/a", "qwi") && needs(two, NEED_FILE, "/b", "qic"));
+	cr_assert(needs(two, NEED_FILE, "/a", "qwih") && needs(two, NEED_FILE, "/b", "qich"));
 	cr_assert(needs(VM(DISK("<source file='/a'/><readonly/>")), NEED_FILE, "/a", "q"));
-	cr_assert(needs(VM(DISK(QCOW2("pool='p' volume='a'"))), NEED_VOLUME, "p/a", "qwic"));
+	cr_assert(needs(VM(DISK(QCOW2("pool='p' volume='a'"))), NEED_VOLUME, "p/a", "qwich"));
 	cr_assert(needs(VM(DISK(QCOW2("pool='p' volume='a'"))), NEED_LISTED, "p/a", ""));
 }
 

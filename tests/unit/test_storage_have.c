@@ -130,6 +130,28 @@ Test(storage_have, an_external_data_file_is_needed)
 	expect(DISK, "top", "own/data, which does not exist");
 }
 
+Test(storage_have, a_qcow2_image_needs_its_header_at_any_depth)
+{
+	shell(CREATE "a 1M; " CREATE "-b a -F qcow2 top; touch empty");
+	expect(DISK USE_QCOW2, "top", NULL);
+	shell("dd if=/dev/zero of=a bs=64k count=1 conv=notrunc");
+	expect(DISK USE_QCOW2, "top", "/a, which is no qcow2 image");
+	expect(DISK USE_QCOW2, "a", "is no qcow2 image");
+	cr_assert_eq(codes, CODE_UNUSABLE);
+	expect(DISK USE_QCOW2, "empty", "is no qcow2 image");
+	expect(DISK, "a", NULL); /* the XML names another format */
+}
+
+/* The mark is bit 1 of byte 79. */
+Test(storage_have, a_corrupt_image_may_only_be_read)
+{
+	shell(CREATE "a 1M; " CREATE "-b a -F qcow2 top\n"
+		     "printf '\\2' | dd of=a bs=1 seek=79 conv=notrunc");
+	expect(DISK USE_QCOW2, "a", "is marked as corrupt");
+	expect(USE_QEMU USE_IMAGE USE_QCOW2, "a", NULL);
+	expect(DISK USE_QCOW2, "top", NULL);
+}
+
 /* ---- rights */
 
 Test(storage_have, libvirt_hands_over_a_file_but_no_folder)
