@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/condition.h"
+#include "base/main_loop.h"
 #include "clusterd/host_control.h"
 #include "clusterd/identity.h"
 #include "clusterd/process/last_words.h"
@@ -392,7 +393,7 @@ enum hv_rc clusterd_run(const struct options *options)
 	enum hv_rc rc;
 
 	d->options = options;
-	d->loop = qb_loop_create();
+	d->loop = main_loop_new();
 	hv_assert(d->loop);
 	loop_watch_start();
 	catch_signals(d);

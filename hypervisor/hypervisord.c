@@ -16,6 +16,7 @@
 #include "base/child.h"
 #include "base/clock.h"
 #include "base/condition.h"
+#include "base/main_loop.h"
 #include "hypervisor/archive/archive.h"
 #include "hypervisor/backup/backup.h"
 #include "hypervisor/compat/accepted.h"
@@ -679,7 +680,7 @@ static const char *compose(struct hypervisord *h)
 	const struct guest_health_hooks guest_health_hooks = {on_guest, h};
 	_cleanup_free_ char *probe = child_program("storage-probe");
 
-	h->loop = qb_loop_create();
+	h->loop = main_loop_new();
 	h->mailbox = h->loop ? mailbox_new(h->loop) : NULL;
 	if (!h->mailbox)
 		return "the main loop";

@@ -84,9 +84,14 @@ void qemu_user_leave(void)
 
 /* ---- paths */
 
+int path_access_error(const char *path, int mode)
+{
+	return faccessat(AT_FDCWD, path, mode, AT_EACCESS) == 0 ? 0 : errno;
+}
+
 static bool is_denied(const char *path, int mode)
 {
-	return faccessat(AT_FDCWD, path, mode, AT_EACCESS) != 0 && errno == EACCES;
+	return path_access_error(path, mode) == EACCES;
 }
 
 static bool is_read_only(const char *path, const struct stat *st)
@@ -133,14 +138,16 @@ static const char *stays_closed(const struct qemu_user *user, const char *path,
 		return "libvirt is told not to change its owner";
 	if (root_denied)
 		return "root may not change its owner (root_squash)";
-	if (S_ISREG(st->st_mode) && is_read_only(path, st))
+	if (!writes && S_ISREG(st->st_mode) && is_read_only(path, st))
 		return "its owner cannot be changed on a read-only mount";
 	return NULL;
 }
 
 /* `user` NULL: as root. */
-static char *lack(const struct qemu_user *user, const char *path, bool writes, bool root_denied)
+static char *lack(const struct qemu_user *user, const char *path, int mode, int root_error)
 {
+	const bool writes = mode & W_OK;
+	const int error = user ? path_access_error(path, mode) : root_error;
 	const char *why;
 	struct stat st;
 
@@ -149,16 +156,15 @@ static char *lack(const struct qemu_user *user, const char *path, bool writes, b
 		return user && errno == EACCES && strncmp(path, "/dev/", 5) != 0
 			   ? lack_way(user, path)
 			   : NULL;
-	if (writes && is_read_only(path, &st))
+	/* Asking the mount is a request to an NFS server. One that lets anybody write need not be asked. */
+	if (writes && (S_ISBLK(st.st_mode) || (error && root_error)) && is_read_only(path, &st))
 		return hv_xstrdup(S_ISBLK(st.st_mode) ? "is a read-only device"
 						      : "is on a read-only mount");
 	if (!user)
 		return NULL;
 	if (S_ISDIR(st.st_mode))
 		return is_denied(path, X_OK) ? lack_way(user, path) : NULL;
-	why = is_denied(path, writes ? R_OK | W_OK : R_OK)
-		  ? stays_closed(user, path, &st, writes, root_denied)
-		  : NULL;
+	why = error == EACCES ? stays_closed(user, path, &st, writes, root_error == EACCES) : NULL;
 	return why ? hv_xasprintf("cannot be %s by QEMU's user %s, and %s",
 				  writes ? "written" : "read", user->name, why)
 		   : NULL;
@@ -166,9 +172,9 @@ static char *lack(const struct qemu_user *user, const char *path, bool writes, b
 
 char *file_rights_lack(const struct qemu_user *user, const char *path, bool writes)
 {
-	bool root_denied = user && is_denied(path, writes ? R_OK | W_OK : R_OK);
+	const int mode = writes ? R_OK | W_OK : R_OK, root_error = path_access_error(path, mode);
 	bool as_user = qemu_user_become(user);
-	char *obstacle = lack(as_user ? user : NULL, path, writes, root_denied);
+	char *obstacle = lack(as_user ? user : NULL, path, mode, root_error);
 
 	if (as_user)
 		qemu_user_leave();

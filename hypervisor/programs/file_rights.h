@@ -27,6 +27,8 @@ void qemu_user_read(const char *root, const char *label, struct qemu_user *ret);
 bool qemu_user_become(const struct qemu_user *user);
 void qemu_user_leave(void);
 
+/* 0, or the errno of access(2) for the effective user. */
+int path_access_error(const char *path, int mode);
 /* The end of a sentence about the path, malloc'ed; NULL: no obstacle. `user` NULL: root opens it. */
 char *file_rights_lack(const struct qemu_user *user, const char *path, bool writes);
 

@@ -2,6 +2,7 @@
 /* storage-probe --faults: can a VM's start use a path, and the files that its image names? */
 #include "hypervisor/programs/storage_probe.h"
 
+#include "base/file.h"
 #include "hypervisor/definition/original_stamp.h"
 #include "hypervisor/storage/file_use.h"
 #include "hypervisor/storage/image.h"
@@ -20,23 +21,16 @@ struct use {
 	uint32_t *codes;
 };
 
-/* The other files that an image's header names. */
-struct links {
-	char *base, *data_file;
-	char base_format[IMAGE_FORMAT_SIZE];
-	bool no_header, corrupt; /* of the image itself */
-};
-
-static void links_done(struct links *links)
+/* A path that root may not look at (NFS with root_squash) may still be open to QEMU's `user`. */
+static int path_error(const struct qemu_user *user, const char *path)
 {
-	free(links->base);
-	free(links->data_file);
-}
+	int error = path_access_error(path, F_OK);
 
-/* A path that root may not look at (NFS with root_squash) may still be open to QEMU. */
-static int path_error(const char *path)
-{
-	return faccessat(AT_FDCWD, path, F_OK, AT_EACCESS) == 0 || errno == EACCES ? 0 : errno;
+	if (error == EACCES && qemu_user_become(user)) {
+		error = path_access_error(path, F_OK);
+		qemu_user_leave();
+	}
+	return error == EACCES ? 0 : error;
 }
 
 static char *error_words(int error)
@@ -47,7 +41,7 @@ static char *error_words(int error)
 
 char *path_missing(const char *path)
 {
-	int error = path_error(path);
+	int error = path_error(NULL, path);
 
 	return error ? error_words(error) : NULL;
 }
@@ -55,13 +49,9 @@ char *path_missing(const char *path)
 static char *lack_file(const struct use *use, const char *path, bool writes)
 {
 	const struct qemu_user *user = use->user;
-	int error = path_error(path);
+	int error = path_error(user, path);
 	char *obstacle;
 
-	if (!error && qemu_user_become(user)) {
-		error = path_error(path);
-		qemu_user_leave();
-	}
 	if (error == ENOENT)
 		*use->codes |= CODE_MISSING | (user && use->writes ? CODE_NO_DISK : 0);
 	obstacle = error ? error_words(error) : lun_guest_obstacle(path);
@@ -77,24 +67,15 @@ static int open_image(const char *path)
 		   : -1;
 }
 
-static struct links links_of(const struct qemu_user *user, const char *path)
+static struct image_links links_of(const struct qemu_user *user, const char *path)
 {
-	struct links links = {0};
-	int fd = open_image(path);
+	_cleanup_close_ int fd = open_image(path);
 
 	if (fd < 0 && qemu_user_become(user)) {
 		fd = open_image(path);
 		qemu_user_leave();
 	}
-	if (fd < 0)
-		return links;
-	links.no_header = image_lacks_header(fd);
-	links.corrupt = image_is_marked(fd, IMAGE_CORRUPT);
-	links.base = image_base_is_remote(fd) ? NULL : image_base(fd, path);
-	links.data_file = image_data_file(fd, path);
-	image_base_format(fd, links.base_format);
-	close(fd);
-	return links;
+	return fd < 0 ? (struct image_links){0} : image_links_of(fd, path);
 }
 
 static char *lack_linked(const struct use *use, const char *relation, const char *path, bool writes)
@@ -105,8 +86,8 @@ static char *lack_linked(const struct use *use, const char *relation, const char
 }
 
 /* QEMU reads an image that it has marked as corrupt, but does not write to it. */
-static char *lack_soundness(const struct use *use, const struct links *links, const char *path,
-			    unsigned depth)
+static char *lack_soundness(const struct use *use, const struct image_links *links,
+			    const char *path, unsigned depth)
 {
 	if (links->no_header && depth)
 		return hv_xasprintf("lies on %.200s, which " NO_HEADER, path);
@@ -124,7 +105,7 @@ static char *lack_in_chain(const struct use *use, const char *top)
 	bool format_known = true, qcow2 = use->qcow2;
 
 	for (unsigned depth = 0; depth <= CHAIN_MAX; depth++) {
-		_cleanup_(links_done) struct links links = links_of(use->user, path);
+		_cleanup_(image_links_done) struct image_links links = links_of(use->user, path);
 		char *obstacle;
 
 		if (!format_known && !links.base)

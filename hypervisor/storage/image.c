@@ -25,6 +25,7 @@ struct qcow2_header {
 #define EXTENSION_DATA_FILE 0x44415441
 #define EXTENSION_BASE_FORMAT 0xe2792aca
 #define EXTENSIONS_MAX 32
+#define HEAD_BYTES 2048
 #define BASE_MAX (IMAGE_BASE_SIZE - 1)
 #define CLUSTER_MAX (2U << 20) /* the name of the base is in the first cluster */
 #define L1_MAX (32U << 20)     /* bytes; QEMU's own limit */
@@ -63,34 +64,65 @@ int image_open(const char *path, const struct stat *st)
 
 /* ---- qcow2 */
 
-bool image_size(int fd, uint64_t *ret_bytes)
-{
-	struct qcow2_header h;
+/* The start of a file. One read of it answers most questions, and each read may cross the network. */
+struct head {
+	int fd;
+	ssize_t len; /* -1: the read has failed */
+	bool is_qcow2;
+	union {
+		struct qcow2_header h;
+		uint8_t bytes[HEAD_BYTES];
+	};
+};
 
-	if (pread(fd, &h, sizeof(h), 0) != sizeof(h) || memcmp(h.magic, "QFI\xfb", 4) != 0 ||
-	    be64toh(h.size) > INT64_MAX)
-		return false;
-	*ret_bytes = be64toh(h.size);
+static struct head head_of(int fd)
+{
+	struct head head = {.fd = fd};
+
+	head.len = pread(fd, head.bytes, sizeof(head.bytes), 0);
+	head.is_qcow2 =
+	    head.len >= (ssize_t)sizeof(head.h) && memcmp(head.h.magic, "QFI\xfb", 4) == 0;
+	return head;
+}
+
+/* Of a qcow2 image. */
+static bool head_get(const struct head *head, void *ret, size_t len, uint64_t at)
+{
+	if (at + len > (uint64_t)head->len)
+		return pread(head->fd, ret, len, (off_t)at) == (ssize_t)len;
+	memcpy(ret, head->bytes + at, len);
 	return true;
 }
 
-bool image_lacks_header(int fd)
+bool image_size(int fd, uint64_t *ret_bytes)
 {
-	struct qcow2_header h;
-	const ssize_t len = pread(fd, &h, sizeof(h), 0);
+	const struct head head = head_of(fd);
 
-	return len >= 0 && (len != sizeof(h) || memcmp(h.magic, "QFI\xfb", 4) != 0);
+	if (!head.is_qcow2 || be64toh(head.h.size) > INT64_MAX)
+		return false;
+	*ret_bytes = be64toh(head.h.size);
+	return true;
+}
+
+static bool is_marked(const struct head *head, enum image_mark mark)
+{
+	uint64_t features;
+
+	return head->is_qcow2 && be32toh(head->h.version) >= 3 &&
+	       head_get(head, &features, sizeof(features), FEATURES_AT) &&
+	       (be64toh(features) & mark);
 }
 
 bool image_is_marked(int fd, enum image_mark mark)
 {
-	struct qcow2_header h;
-	uint64_t features;
+	const struct head head = head_of(fd);
 
-	return pread(fd, &h, sizeof(h), 0) == sizeof(h) && memcmp(h.magic, "QFI\xfb", 4) == 0 &&
-	       be32toh(h.version) >= 3 &&
-	       pread(fd, &features, sizeof(features), FEATURES_AT) == sizeof(features) &&
-	       (be64toh(features) & mark);
+	return is_marked(&head, mark);
+}
+
+bool image_has_subclusters(int fd)
+{
+	return image_is_marked(fd, IMAGE_SUBCLUSTERS);
 }
 
 /* An overlay without data has an empty first table. */
@@ -137,18 +169,20 @@ static char *base_path(const char *text, const char *overlay)
 	return hv_xasprintf("%.*s/%s", (int)(slash - overlay), overlay, text);
 }
 
+static bool base_name(const struct head *head, char name[IMAGE_BASE_SIZE])
+{
+	const uint64_t at = be64toh(head->h.base_offset);
+	const uint32_t len = be32toh(head->h.base_len);
+
+	return head->is_qcow2 && at && at <= CLUSTER_MAX && len && len <= BASE_MAX &&
+	       head_get(head, name, len, at);
+}
+
 bool image_base_name(int fd, char name[IMAGE_BASE_SIZE])
 {
-	struct qcow2_header h;
-	uint64_t at;
-	uint32_t len;
+	const struct head head = head_of(fd);
 
-	if (pread(fd, &h, sizeof(h), 0) != sizeof(h) || memcmp(h.magic, "QFI\xfb", 4) != 0)
-		return false;
-	at = be64toh(h.base_offset);
-	len = be32toh(h.base_len);
-	return at && at <= CLUSTER_MAX && len && len <= BASE_MAX &&
-	       pread(fd, name, len, (off_t)at) == (ssize_t)len;
+	return base_name(&head, name);
 }
 
 char *image_base(int fd, const char *path)
@@ -160,34 +194,39 @@ char *image_base(int fd, const char *path)
 }
 
 /* QEMU takes all before a colon for a protocol, unless a slash comes first. */
-bool image_base_is_remote(int fd)
+static bool is_remote(const char *name)
 {
-	char name[BASE_MAX + 1] = "";
 	_cleanup_free_ char *file = NULL;
 
-	if (!image_base_name(fd, name) || strncmp(name, "file:", 5) == 0)
+	if (strncmp(name, "file:", 5) == 0)
 		return false;
 	file = base_path(name, "");
 	return !file || file[strcspn(file, ":/")] == ':';
 }
 
-/* `text` is filled with zeros, and has room for `most` bytes and one more. */
-static bool extension(int fd, uint32_t wanted, char *text, size_t most)
+bool image_base_is_remote(int fd)
 {
-	struct qcow2_header h;
+	char name[BASE_MAX + 1] = "";
+
+	return image_base_name(fd, name) && is_remote(name);
+}
+
+/* `text` is filled with zeros, and has room for `most` bytes and one more. */
+static bool extension(const struct head *head, uint32_t wanted, char *text, size_t most)
+{
 	uint64_t at = FEATURES_AT; /* the end of the header in version 2 */
 	uint32_t word[2];
 
-	if (pread(fd, &h, sizeof(h), 0) != sizeof(h) || memcmp(h.magic, "QFI\xfb", 4) != 0)
+	if (!head->is_qcow2)
 		return false;
-	if (be32toh(h.version) >= 3 && pread(fd, word, 4, HEADER_LEN_AT) == 4)
+	if (be32toh(head->h.version) >= 3 && head_get(head, word, 4, HEADER_LEN_AT))
 		at = be32toh(word[0]);
-	for (int i = 0; i < EXTENSIONS_MAX && pread(fd, word, 8, (off_t)at) == 8 && word[0]; i++) {
+	for (int i = 0; i < EXTENSIONS_MAX && head_get(head, word, 8, at) && word[0]; i++) {
 		uint64_t len = be32toh(word[1]);
 
 		at += 8;
 		if (be32toh(word[0]) == wanted && len && len <= most)
-			return pread(fd, text, len, (off_t)at) == (ssize_t)len;
+			return head_get(head, text, len, at);
 		at += (len + 7) / 8 * 8;
 	}
 	return false;
@@ -195,21 +234,45 @@ static bool extension(int fd, uint32_t wanted, char *text, size_t most)
 
 void image_base_format(int fd, char ret[IMAGE_FORMAT_SIZE])
 {
+	const struct head head = head_of(fd);
+
 	memset(ret, 0, IMAGE_FORMAT_SIZE);
-	extension(fd, EXTENSION_BASE_FORMAT, ret, IMAGE_FORMAT_SIZE - 1);
+	extension(&head, EXTENSION_BASE_FORMAT, ret, IMAGE_FORMAT_SIZE - 1);
 }
 
-bool image_has_subclusters(int fd)
+static char *data_file(const struct head *head, const char *path)
 {
-	return image_is_marked(fd, IMAGE_SUBCLUSTERS);
+	char name[BASE_MAX + 1] = "";
+
+	if (!is_marked(head, IMAGE_DATA_FILE) ||
+	    !extension(head, EXTENSION_DATA_FILE, name, BASE_MAX))
+		return NULL;
+	return base_path(name, path);
 }
 
 char *image_data_file(int fd, const char *path)
 {
+	const struct head head = head_of(fd);
+
+	return data_file(&head, path);
+}
+
+struct image_links image_links_of(int fd, const char *path)
+{
+	const struct head head = head_of(fd);
+	struct image_links links = {.data_file = data_file(&head, path),
+				    .no_header = head.len >= 0 && !head.is_qcow2,
+				    .corrupt = is_marked(&head, IMAGE_CORRUPT)};
 	char name[BASE_MAX + 1] = "";
 
-	if (!image_is_marked(fd, IMAGE_DATA_FILE) ||
-	    !extension(fd, EXTENSION_DATA_FILE, name, BASE_MAX))
-		return NULL;
-	return base_path(name, path);
+	if (base_name(&head, name) && !is_remote(name))
+		links.base = base_path(guest_paths_to_files(name), path);
+	extension(&head, EXTENSION_BASE_FORMAT, links.base_format, IMAGE_FORMAT_SIZE - 1);
+	return links;
+}
+
+void image_links_done(struct image_links *links)
+{
+	free(links->base);
+	free(links->data_file);
 }

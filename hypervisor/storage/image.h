@@ -38,8 +38,6 @@ void image_base_format(int fd, char ret[IMAGE_FORMAT_SIZE]);
 char *image_data_file(int fd, const char *path);
 /* The size that the guest sees. False: the file is no qcow2 image. */
 bool image_size(int fd, uint64_t *ret_bytes);
-/* Is it certainly no qcow2 image? A read that fails proves nothing. */
-bool image_lacks_header(int fd);
 /* The incompatible features of a qcow2 header. */
 enum image_mark {
 	IMAGE_DIRTY = 1,   /* the refcounts are to be rebuilt */
@@ -51,5 +49,16 @@ bool image_is_marked(int fd, enum image_mark mark);
 bool image_has_subclusters(int fd);
 /* False: the overlay has no data of its own, and reads like its base. */
 bool image_has_data(int fd);
+
+/* What decides whether QEMU can open a qcow2 image, from one read. */
+struct image_links {
+	char *base; /* NULL also if it is on the network */
+	char *data_file;
+	char base_format[IMAGE_FORMAT_SIZE];
+	bool no_header; /* it is no qcow2 image; a read that fails does not prove that */
+	bool corrupt;
+};
+struct image_links image_links_of(int fd, const char *path);
+void image_links_done(struct image_links *links);
 
 #endif
