@@ -35,6 +35,13 @@ struct model {
 	char *offer;  /* (proto/cpu_offer.h) */
 };
 
+bool host_allows_emulation(void)
+{
+	const char *allowed = getenv("HVCLUSTER_ALLOW_EMULATION");
+
+	return allowed && strcmp(allowed, "1") == 0;
+}
+
 bool host_has_kvm(void)
 {
 	int fd = open("/dev/kvm", O_RDWR | O_CLOEXEC), version;

@@ -13,6 +13,8 @@ struct host_cpu {
 };
 
 bool host_has_kvm(void);
+/* Has the administrator of this test host turned the warnings of emulation off? */
+bool host_allows_emulation(void);
 bool host_has_io_uring(void);
 /* Of physical addresses; 0: not known. */
 unsigned host_address_bits(void);

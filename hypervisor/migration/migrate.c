@@ -234,6 +234,8 @@ static enum job_step failed(struct job *j, const struct migration *m)
  */
 static enum job_step gone(struct job *j, struct migration *m)
 {
+	const char *warning = steer_warning(&m->steering);
+
 	j->cause = m->left ? HV__CAUSE__CAUSE_MIGRATED : domain_log_cause(j->name);
 	if (j->cause != HV__CAUSE__CAUSE_MIGRATED)
 		return job_finish(j, HV_NOT_FOUND,
@@ -242,7 +244,10 @@ static enum job_step gone(struct job *j, struct migration *m)
 				  m->error[0] ? ": " : "", m->error);
 	j->permille = 1000;
 	j->phase = DELIVER;
-	return j->rounds ? via_copy_deliver(&m->copy, j) : job_finish(j, HV_OK, "%s", m->detour);
+	if (j->rounds)
+		return via_copy_deliver(&m->copy, j);
+	return job_finish(j, HV_OK, "%s%s%s", m->detour, *m->detour && *warning ? "; " : "",
+			  warning);
 }
 
 /* The call is over. The job ends when libvirt reports where the VM is. */
@@ -451,6 +456,7 @@ static enum job_step begin(struct job *j, struct migration *m, virDomainPtr d, s
 	    steal_ptr(carry));
 	if (!m->call)
 		return JOB_DONE;
+	take_steering(m);
 	j->began_us = mono_us();
 	j->phase = CALLING;
 	return job_wait(j, MIGRATE_PROGRESS_MS);

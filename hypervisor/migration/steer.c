@@ -3,17 +3,19 @@
 
 #include "base/clock.h"
 #include "base/size.h"
-#include "base/text.h"
 #include "hypervisor/backup/bitmap.h"
+#include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/migration/channels.h"
 #include "hypervisor/migration/migrate.h"
 #include "hypervisor/xml/live_xml.h"
+#include "hypervisor/xml/xpath.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
+#define QEMU_WITH_SOUND_PASSES 9000000
 #define SILENT_US (2 * HV_US_PER_S)
 #define FALLBACK_SILENT_S 60
 #define LEAD_MOST_MS 5000  /* a longer preparation has copied disks */
@@ -103,15 +105,23 @@ static void keep_cap(virDomainPtr d, struct steering *s)
  * Before 9.0 QEMU's emulation misses writes to pages that a second pass has sent, and the guest arrives damaged. With
  * the usual pause an idle operating system seldom needs one. A machine without an APIC runs none.
  */
-static bool fears_second_pass(virDomainPtr d)
+bool steer_is_fragile(const char *xml, unsigned long qemu_version)
+{
+	_cleanup_doc_ xmlDocPtr doc = qemu_version < QEMU_WITH_SOUND_PASSES ? tree_read(xml) : NULL;
+
+	return xpath_node(
+	    doc, "/domain[@type='qemu'][not(cpu/feature[@name='apic'][@policy='disable'])]");
+}
+
+static bool is_fragile(virDomainPtr d)
 {
 	_cleanup_free_ char *xml = live_xml(d, 0);
 	unsigned long qemu = 0;
 
-	if (!xml || !text_starts(xml, "<domain type='qemu'") ||
-	    strstr(xml, "<feature policy='disable' name='apic'/>"))
+	if (!steer_is_fragile(xml, 0))
 		return false;
-	return virConnectGetVersion(virDomainGetConnect(d), &qemu) != 0 || qemu < 9000000;
+	virConnectGetVersion(virDomainGetConnect(d), &qemu);
+	return steer_is_fragile(xml, qemu);
 }
 
 /* A pause above QEMU's default was somebody's choice. One that is `under_way` may have grown already. */
@@ -125,7 +135,7 @@ static void set_first_pause(virDomainPtr d, struct steering *s, bool under_way)
 	if (under_way || ms > PAUSE_USUAL_MS)
 		wanted = ms;
 	else
-		wanted = fears_second_pass(d) ? PAUSE_USUAL_MS : PAUSE_FIRST_MS;
+		wanted = s->fragile ? PAUSE_USUAL_MS : PAUSE_FIRST_MS;
 	if (wanted > c->max_pause_ms)
 		wanted = c->max_pause_ms;
 	if (wanted == ms || virDomainMigrateSetMaxDowntime(d, wanted, 0) == 0)
@@ -134,6 +144,7 @@ static void set_first_pause(virDomainPtr d, struct steering *s, bool under_way)
 
 void steer_first_pause(virDomainPtr d, struct steering *s)
 {
+	s->fragile = is_fragile(d);
 	set_first_pause(d, s, false);
 }
 
@@ -358,6 +369,14 @@ void steer_show(const struct steering *s, struct job *j)
 	if (s->pathless)
 		fputs("; " STEER_PATHLESS, out);
 	fclose(out);
+}
+
+const char *steer_warning(const struct steering *s)
+{
+	if (!s->fragile || host_allows_emulation())
+		return "";
+	return "the guest is emulated, and QEMU before 9.0 can damage the memory of a busy one; "
+	       "restart it if it misbehaves, and move it with --save";
 }
 
 /* Half as much again as the changed memory takes, in whole seconds. */

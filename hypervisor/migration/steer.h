@@ -40,6 +40,7 @@ struct steering {
 	bool parallel, own_network, pathless, local_files; /* set by the call */
 	uint64_t memory_bytes; /* the guest's; known only if disks are copied */
 	bool may_be_capped, gives_up;
+	bool fragile;	    /* steer_is_fragile() */
 	uint64_t most_rate; /* the setting migration_bandwidth; 0: none */
 	uint64_t accepted_us, aborted_us, sent_us;
 	uint64_t advanced_us; /* when QEMU last sent something, in a pass after the first */
@@ -53,6 +54,8 @@ struct steering {
 void steer_init(struct steering *s, const struct job *j);
 /* Counts the migrations that send from this host: +1 or -1. Any thread. */
 void steer_count(int change);
+/* May QEMU lose writes of this running guest? The version is as libvirt gives it. Pure. */
+bool steer_is_fragile(const char *xml, unsigned long qemu_version);
 /* Sets QEMU's allowed pause to the first one. Before the call. Blocks. */
 void steer_first_pause(virDomainPtr d, struct steering *s);
 
@@ -72,6 +75,8 @@ enum steer_fallback steer_fallback(const struct steering *s, const char *error,
 
 /* Sets the job's progress, and the measured rate in its answer. */
 void steer_show(const struct steering *s, struct job *j);
+/* For the answer of a migration that has succeeded; "": none. */
+const char *steer_warning(const struct steering *s);
 /* Ends the job with the verdict, and its remedy. */
 enum job_step steer_fail(const struct steering *s, struct job *j);
 

@@ -3,6 +3,7 @@
 
 #include "base/condition.h"
 #include "base/proc_figures.h"
+#include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/running/qemu_proc.h"
 #include "hypervisor/stats/table.h"
 
@@ -10,11 +11,8 @@
 
 void symptoms_init(struct symptoms *s, const struct fitness_table *vms)
 {
-	const char *allowed = getenv("HVCLUSTER_ALLOW_EMULATION");
-
-	*s = (struct symptoms){.vms = vms,
-			       .allows_emulation = allowed && strcmp(allowed, "1") == 0,
-			       .oom_kills = proc_oom_kills()};
+	*s = (struct symptoms){
+	    .vms = vms, .allows_emulation = host_allows_emulation(), .oom_kills = proc_oom_kills()};
 }
 
 static void count_oom_kills(struct symptoms *s, uint64_t now_ms)

@@ -253,3 +253,25 @@ Test(steer, the_mirrors_do_not_age_while_libvirtd_is_away)
 	steer(NULL, &s, false);
 	cr_assert_eq(s.mirrors_us, 0);
 }
+
+Test(steer, only_an_emulated_guest_of_an_old_qemu_is_fragile)
+{
+	const char *emulated = "<domain id='1' type='qemu'><cpu/></domain>";
+
+	cr_assert(steer_is_fragile(emulated, 8002002));
+	cr_assert_not(steer_is_fragile(emulated, 9000000));
+	cr_assert_not(steer_is_fragile("<domain type='kvm'/>", 7002000));
+	cr_assert_not(steer_is_fragile(NULL, 7002000));
+	cr_assert_not(steer_is_fragile(
+	    "<domain type='qemu'><cpu><feature policy='disable' name='apic'/></cpu></domain>",
+	    7002000));
+}
+
+Test(steer, a_fragile_guest_gets_a_warning_unless_emulation_is_allowed)
+{
+	unsetenv("HVCLUSTER_ALLOW_EMULATION");
+	cr_assert_str_empty(steer_warning(&(struct steering){0}));
+	cr_assert_str_not_empty(steer_warning(&(struct steering){.fragile = true}));
+	setenv("HVCLUSTER_ALLOW_EMULATION", "1", 1);
+	cr_assert_str_empty(steer_warning(&(struct steering){.fragile = true}));
+}
