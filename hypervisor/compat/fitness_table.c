@@ -12,11 +12,12 @@
 #include <string.h>
 #include <sys/queue.h>
 
-#define PROBE_NEEDS 128
+#define PROBE_NEEDS 256
 #define PROBE_DEFINITIONS 32	     /* libvirt takes 10 to 50 ms for each that is new to it */
 #define US_A_PATH (5 * HV_US_PER_MS) /* 10,000 files are probed in 50 s */
 #define US_A_DEFINITION (100 * HV_US_PER_MS) /* that libvirt has refused */
-#define LIBVIRT_AGAIN_US HV_US_PER_S	     /* after a probe without a connection */
+#define FILE_TICK_US (3 * HV_US_PER_S) /* within which two writes may give a file the same time */
+#define LIBVIRT_AGAIN_US HV_US_PER_S   /* after a probe without a connection */
 
 /* The places of `probes` are divided, so that what hangs cannot take those of others. */
 enum { PLACE_LIBVIRT, PLACE_DEFINITIONS, PLACE_SERVERS, PLACE_PATHS = PLACE_SERVERS + 8 };
@@ -24,11 +25,12 @@ enum { PLACE_LIBVIRT, PLACE_DEFINITIONS, PLACE_SERVERS, PLACE_PATHS = PLACE_SERV
 struct shared {
 	struct need need; /* with its latest answer */
 	char *lane;
-	unsigned users;	    /* VMs, and a probe */
-	uint64_t wanted_us; /* when a definition named it last */
-	uint64_t probed_us; /* when the probe began that has answered last; 0: none has */
-	uint64_t pause_us;  /* no probe before then */
-	uint64_t down_us;   /* of servers: since when no probe has reached one; 0: the last has */
+	unsigned users;	      /* VMs, and a probe */
+	uint64_t wanted_us;   /* when a definition named it last */
+	uint64_t probed_us;   /* when the probe began that has answered last; 0: none has */
+	uint64_t answered_us; /* when that has ended */
+	uint64_t pause_us;    /* no probe before then */
+	uint64_t down_us;     /* of servers: since when no probe has reached one; 0: the last has */
 	unsigned misses; /* of a path: probes that it has left unanswered since its last answer */
 	TAILQ_ENTRY(shared) link;
 };
@@ -364,6 +366,17 @@ static struct fitness_probe *probe_of(struct fitness_table *t, const struct shar
 	return unused;
 }
 
+static void add_to_probe(struct fitness_probe *p, struct shared *s, uint64_t now_us)
+{
+	struct need *n;
+
+	needs_add_used(&p->needs, s->need.kind, s->need.value, s->need.use);
+	n = &p->needs.at[p->needs.count - 1];
+	n->recalls = true;
+	n->seen = now_us >= s->answered_us + FILE_TICK_US ? s->need.seen : 0;
+	s->users++;
+}
+
 size_t fitness_table_due(struct fitness_table *t, uint64_t now_us, bool may_hang,
 			 struct fitness_probe *ret[FITNESS_LANES])
 {
@@ -379,8 +392,7 @@ size_t fitness_table_due(struct fitness_table *t, uint64_t now_us, bool may_hang
 			continue;
 		if (!p->needs.count)
 			ret[count++] = p;
-		needs_add_used(&p->needs, s->need.kind, s->need.value, s->need.use);
-		s->users++;
+		add_to_probe(p, s, now_us);
 	}
 	for (size_t i = 0; i < count; i++)
 		ret[i]->began_us = now_us;
@@ -398,6 +410,7 @@ static void take_answer(struct fitness_table *t, struct shared *s, struct need *
 	s->need.obstacle = steal_ptr(answer->obstacle);
 	s->need.codes = answer->codes;
 	s->need.detail = answer->detail;
+	s->need.seen = answer->seen;
 	t->news |= answer->models && s->need.models && strcmp(answer->models, s->need.models) != 0;
 	free(s->need.models);
 	s->need.models = steal_ptr(answer->models);
@@ -464,8 +477,10 @@ void fitness_table_probed(struct fitness_table *t, struct fitness_probe *probe, 
 			take_server_answer(t, s, n, probe->began_us, now_us);
 		else
 			take_answer(t, s, n, probe->began_us);
-		if (n->answered)
+		if (n->answered) {
 			s->misses = 0;
+			s->answered_us = now_us;
+		}
 		release(t, s);
 	}
 	needs_done(&probe->needs);

@@ -69,7 +69,9 @@ struct need {
 	char *value;
 	char *use;	   /* of a path: file_use.h; of a secret: its type; else "" */
 	uint64_t original; /* of a file that is one: its unmet_original() */
+	bool recalls;	   /* only the background check may rely on `seen` */
 	/* Of the latest probe: */
+	uint64_t seen;	 /* of a path: USE_SEEN */
 	bool answered;	 /* false: libvirt or the storage did not */
 	char *obstacle;	 /* NULL: the host has it */
 	uint32_t codes;	 /* of the obstacle (proto/code_list.h), without CODE_KNOWN */

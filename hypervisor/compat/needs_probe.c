@@ -15,6 +15,7 @@
 #include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/host/apparmor.h"
 #include "hypervisor/network/networks.h"
+#include "hypervisor/storage/file_use.h"
 #include "hypervisor/storage/pool_listing.h"
 #include "hypervisor/storage/pool_place.h"
 #include "hypervisor/xml/libvirt_doc.h"
@@ -25,6 +26,7 @@
 #include <errno.h>
 #include <glob.h>
 #include <ifaddrs.h>
+#include <inttypes.h>
 #include <mntent.h>
 #include <net/if.h>
 #include <stdio.h>
@@ -93,7 +95,8 @@ static char *lines_of(char **argv, size_t most)
 /* storage-probe prints a line for each path, which has only the number 0 if all is well. */
 static void probe_paths(struct need_list *list)
 {
-	const size_t size = list->count * (HV_TEXT_MAX + sizeof("4294967295 ")) + 1;
+	const size_t size =
+	    list->count * (HV_TEXT_MAX + sizeof("4294967295#18446744073709551615 ")) + 1;
 	_cleanup_free_ char **argv = hv_xcalloc(2 * list->count + 3, sizeof(*argv));
 	_cleanup_free_ struct need **asked = hv_xcalloc(list->count + 1, sizeof(*asked));
 	_cleanup_free_ char *probe = child_program("storage-probe"), *out = NULL;
@@ -108,7 +111,9 @@ static void probe_paths(struct need_list *list)
 		n->answered |= need_is_path(n->kind) && !path;
 		if (!path)
 			continue;
-		argv[2 + 2 * count] = n->use;
+		argv[2 + 2 * count] = n->recalls
+					  ? hv_xasprintf(USE_SEEN "%" PRIu64 "%s", n->seen, n->use)
+					  : hv_xstrdup(n->use);
 		argv[3 + 2 * count] = path;
 		asked[count++] = n;
 	}
@@ -117,11 +122,12 @@ static void probe_paths(struct need_list *list)
 		*end = '\0';
 		asked[i]->answered = true;
 		asked[i]->codes = (uint32_t)strtoul(line, &line, 10);
+		asked[i]->seen = *line == *USE_SEEN ? strtoull(line + 1, &line, 10) : 0;
 		line += *line == ' ';
 		asked[i]->obstacle = lack_if(*line, asked[i], line);
 	}
-	for (size_t i = 0; i < count; i++)
-		free(argv[3 + 2 * i]);
+	for (size_t i = 0; i < 2 * count; i++)
+		free(argv[2 + i]);
 }
 
 /* ---- the kernel's */

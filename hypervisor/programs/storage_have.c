@@ -7,12 +7,14 @@
 #include "hypervisor/storage/file_use.h"
 #include "hypervisor/storage/image.h"
 #include "proto/phrases.h"
+#include "storage/guest_path.h"
 #include "storage/lvm/luns.h"
 
 #include <fcntl.h>
 #include <unistd.h>
 
 #define CHAIN_MAX 200 /* libvirt's own limit */
+#define SEEN_TWICE UINT64_C(1)
 #define NO_HEADER "is no qcow2 image: its header is gone, or it has another format"
 
 struct use {
@@ -99,7 +101,7 @@ static char *lack_soundness(const struct use *use, const struct image_links *lin
 }
 
 /* The bytes of a raw base are a guest's, even if they look like a header. */
-static char *lack_in_chain(const struct use *use, const char *top)
+static char *lack_in_chain(const struct use *use, const char *top, bool *ret_alone)
 {
 	_cleanup_free_ char *path = hv_xstrdup(top);
 	bool format_known = true, qcow2 = use->qcow2;
@@ -108,6 +110,8 @@ static char *lack_in_chain(const struct use *use, const char *top)
 		_cleanup_(image_links_done) struct image_links links = links_of(use->user, path);
 		char *obstacle;
 
+		*ret_alone =
+		    !depth && links.was_read && !links.data_file && !(use->chain && links.base);
 		if (!format_known && !links.base)
 			return NULL;
 		if (!format_known)
@@ -129,6 +133,49 @@ static char *lack_in_chain(const struct use *use, const char *top)
 		path = steal_ptr(links.base);
 	}
 	return hv_xstrdup("has a chain of bases that is a loop, or too long");
+}
+
+/*
+ * An even number that changes with each write to the file; 0: there is none. Guests write to a LUN's volume past its file.
+ * `flags` are for statx().
+ */
+static uint64_t state_of(const char *path, int flags)
+{
+	const unsigned wanted = STATX_TYPE | STATX_INO | STATX_SIZE | STATX_MTIME | STATX_CTIME;
+	struct statx st;
+	uint64_t state = 0;
+
+	if (guest_path_differs(path) || statx(AT_FDCWD, path, flags, wanted, &st) != 0 ||
+	    (st.stx_mask & wanted) != wanted || !S_ISREG(st.stx_mode))
+		return 0;
+	const uint64_t facts[] = {st.stx_dev_major,
+				  st.stx_dev_minor,
+				  st.stx_ino,
+				  st.stx_size,
+				  (uint64_t)st.stx_mtime.tv_sec,
+				  st.stx_mtime.tv_nsec,
+				  (uint64_t)st.stx_ctime.tv_sec,
+				  st.stx_ctime.tv_nsec};
+
+	for (size_t i = 0; i < ARRAY_SIZE(facts); i++)
+		state = (state ^ state >> 32 ^ facts[i]) * UINT64_C(0x9e3779b97f4a7c15);
+	return state & ~SEEN_TWICE;
+}
+
+/*
+ * A sound header that names no other file is read once more in the same state, since a second write may have kept the
+ * file's time. From then on the storage is only asked, past its client's cache, whether the state has changed.
+ */
+static char *lack_in_image(const struct use *use, const char *path, uint64_t before,
+			   uint64_t *ret_seen)
+{
+	const uint64_t state = state_of(path, before & SEEN_TWICE ? AT_STATX_FORCE_SYNC : 0);
+	const bool unchanged = state && state == (before & ~SEEN_TWICE);
+	bool alone = true;
+	char *obstacle = unchanged && before & SEEN_TWICE ? NULL : lack_in_chain(use, path, &alone);
+
+	*ret_seen = obstacle || !alone ? 0 : state | (unchanged ? SEEN_TWICE : 0);
+	return obstacle;
 }
 
 /* `stamp` is as after USE_STAMP. */
@@ -162,7 +209,8 @@ static struct qemu_user user_of(struct path_user *known, const char *letters)
 	return known->user;
 }
 
-char *path_lack(struct path_user *known, const char *letters, const char *path, uint32_t *ret_codes)
+char *path_lack(struct path_user *known, const char *letters, const char *path, uint64_t *seen,
+		uint32_t *ret_codes)
 {
 	struct qemu_user user = {0};
 	const struct use use = {.user = has_letter(letters, USE_QEMU) ? &user : NULL,
@@ -172,8 +220,9 @@ char *path_lack(struct path_user *known, const char *letters, const char *path, 
 				.qcow2 = has_letter(letters, USE_QCOW2),
 				.codes = ret_codes};
 	_cleanup_free_ char *obstacle = NULL;
+	const uint64_t before = *seen;
 
-	*ret_codes = 0;
+	*seen = *ret_codes = 0;
 	if (use.user) {
 		user = user_of(known, letters);
 		user.gets_files &= !has_letter(letters, USE_OWNER);
@@ -183,7 +232,7 @@ char *path_lack(struct path_user *known, const char *letters, const char *path, 
 	    has_changed(path, strstr(letters, USE_STAMP) + 1))
 		*ret_codes |= CODE_CHANGED;
 	if (!obstacle && use.image)
-		obstacle = lack_in_chain(&use, path);
+		obstacle = lack_in_image(&use, path, before, seen);
 	if (obstacle)
 		*ret_codes |= CODE_UNUSABLE;
 	if (!(*ret_codes & CODE_CHANGED))

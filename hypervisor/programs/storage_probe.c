@@ -37,6 +37,7 @@
 #include "hypervisor/programs/storage_probe.h"
 
 #include "hypervisor/programs/overlay_scan.h"
+#include "hypervisor/storage/file_use.h"
 #include "hypervisor/storage/storage.h"
 #include "proto/storage_kind.h"
 #include "storage/guest_path.h"
@@ -186,10 +187,15 @@ static int probe_many(int argc, char **argv, bool with_faults)
 	struct path_user known = {.root = ""};
 
 	for (int i = 0; i + 1 < argc; i += 2) {
+		char *letters = argv[i];
+		uint64_t seen = *letters == *USE_SEEN ? strtoull(letters + 1, &letters, 10) : 0;
 		uint32_t codes;
-		_cleanup_free_ char *obstacle = path_lack(&known, argv[i], argv[i + 1], &codes);
+		_cleanup_free_ char *obstacle =
+		    path_lack(&known, letters, argv[i + 1], &seen, &codes);
 
-		if (with_faults)
+		if (letters != argv[i])
+			printf("%u" USE_SEEN "%" PRIu64 " ", codes, seen);
+		else if (with_faults)
 			printf("%u ", codes);
 		if (obstacle)
 			hv_text_flatten(obstacle);

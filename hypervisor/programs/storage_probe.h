@@ -23,9 +23,9 @@ struct path_user {
 };
 /*
  * `letters`: file_use.h. *ret_codes: proto/code_list.h, and only
- * CODE_CHANGED for a changed original that is otherwise sound.
+ * CODE_CHANGED for a changed original that is otherwise sound. *seen is the number of USE_SEEN, and is renewed.
  */
-char *path_lack(struct path_user *known, const char *letters, const char *path,
+char *path_lack(struct path_user *known, const char *letters, const char *path, uint64_t *seen,
 		uint32_t *ret_codes);
 
 /* storage_locks.c: prints nothing unless the place is on NFS. */

@@ -14,5 +14,10 @@
 #define USE_OWNER "o" /* the definition forbids libvirt to change its owner */
 #define USE_STAMP "@" /* it is an original, and must have the "BYTES:WRITTEN_NS" that follow */
 #define USE_AS "="
+/*
+ * Before the letters, and after the codes of the answer: a number for what the former probe has seen of the file, or 0.
+ * The header of a file that is provably unchanged is then not read again.
+ */
+#define USE_SEEN "#"
 
 #endif

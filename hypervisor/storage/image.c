@@ -261,6 +261,7 @@ struct image_links image_links_of(int fd, const char *path)
 {
 	const struct head head = head_of(fd);
 	struct image_links links = {.data_file = data_file(&head, path),
+				    .was_read = head.len >= 0,
 				    .no_header = head.len >= 0 && !head.is_qcow2,
 				    .corrupt = is_marked(&head, IMAGE_CORRUPT)};
 	char name[BASE_MAX + 1] = "";

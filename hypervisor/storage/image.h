@@ -55,7 +55,8 @@ struct image_links {
 	char *base; /* NULL also if it is on the network */
 	char *data_file;
 	char base_format[IMAGE_FORMAT_SIZE];
-	bool no_header; /* it is no qcow2 image; a read that fails does not prove that */
+	bool was_read;
+	bool no_header; /* it was read, and is no qcow2 image */
 	bool corrupt;
 };
 struct image_links image_links_of(int fd, const char *path);

@@ -13,6 +13,7 @@ static struct fitness_table *t;
 static uint64_t now_us;
 static const char *missing, *hangs; /* values that begin so */
 static size_t probed, begun;
+static uint64_t given; /* `seen` of the latest file that was probed */
 static Hv__HvVerdict *news[10000];
 
 static void setup(void)
@@ -54,6 +55,8 @@ static void answer(struct fitness_probe *p)
 		if (strncmp(n->value, missing, strlen(missing)) == 0)
 			n->obstacle = hv_xasprintf("no %s", n->value);
 		n->codes = n->obstacle && strstr(n->value, "changed") ? CODE_CHANGED : 0;
+		if (n->kind == NEED_FILE)
+			given = n->seen++;
 		probed++;
 	}
 	fitness_table_probed(t, p, now_us);
@@ -85,6 +88,18 @@ Test(fitness_table, a_verdict_is_told_when_it_is_new_or_changes)
 	cr_assert(after(FITNESS_UNMET_US) == 1 && !*news[0]->obstacle);
 	define(1, NULL);
 	cr_assert(after(FITNESS_MET_US) == 0 && probed == 0);
+}
+
+Test(fitness_table, a_probe_gets_what_the_former_has_seen_unless_that_has_just_ended)
+{
+	define(1, "/srv");
+	after(0);
+	after(FITNESS_MET_US);
+	cr_assert_eq(given, 1);
+	after(2 * FITNESS_MET_US - now_us % FITNESS_MET_US - HV_US_PER_S);
+	cr_assert_eq(given, 2);
+	after(HV_US_PER_S);
+	cr_assert_eq(given, 0);
 }
 
 Test(fitness_table, a_lost_link_is_told_before_other_hosts_send_their_vms)

@@ -8,6 +8,7 @@
 #include <criterion/criterion.h>
 #include <linux/capability.h>
 #include <sched.h>
+#include <sys/inotify.h>
 #include <sys/mount.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -44,6 +45,7 @@ static void teardown(void)
 TestSuite(storage_have, .init = setup, .fini = teardown);
 
 static uint32_t codes; /* of the latest look */
+static uint64_t seen;
 
 /* `words` NULL: no obstacle. */
 static void expect(const char *use, const char *file, const char *words)
@@ -51,7 +53,7 @@ static void expect(const char *use, const char *file, const char *words)
 	_cleanup_free_ char *path = hv_xasprintf("%s/%s", folder, file);
 	uid_t before = geteuid();
 	_cleanup_free_ char *obstacle =
-	    path_lack(&(struct path_user){.root = folder}, use, path, &codes);
+	    path_lack(&(struct path_user){.root = folder}, use, path, &seen, &codes);
 
 	cr_assert_eq(geteuid(), before);
 	cr_assert(words ? obstacle && strstr(obstacle, words) : !obstacle, "%s as '%s': %s", file,
@@ -150,6 +152,48 @@ Test(storage_have, a_corrupt_image_may_only_be_read)
 	expect(DISK USE_QCOW2, "a", "is marked as corrupt");
 	expect(USE_QEMU USE_IMAGE USE_QCOW2, "a", NULL);
 	expect(DISK USE_QCOW2, "top", NULL);
+}
+
+/* Looks at a sound file. */
+static bool is_opened(const char *file)
+{
+	int watch = inotify_init1(IN_NONBLOCK);
+	char events[1024];
+	bool opened;
+
+	cr_assert_geq(inotify_add_watch(watch, file, IN_OPEN), 0);
+	expect(DISK USE_QCOW2, file, NULL);
+	opened = read(watch, events, sizeof(events)) > 0;
+	close(watch);
+	return opened;
+}
+
+Test(storage_have, an_unchanged_header_is_read_only_twice)
+{
+	static const char *const changes[][2] = {
+	    {"dd if=/dev/zero of=a bs=4 count=1 conv=notrunc; touch -r sound a", "no qcow2 image"},
+	    {"qemu-img rebase -u -b gone -F raw a", "gone, which does not exist"},
+	    {"truncate -r a b; touch -r a b; mv b a", "no qcow2 image"},
+	    {"rm a", "does not exist"}};
+
+	shell(CREATE "sound 1M");
+	for (size_t i = 0; i < ARRAY_SIZE(changes); i++) {
+		shell("cp -p sound a; sleep 0.02");
+		cr_assert(is_opened("a") && is_opened("a"));
+		cr_assert_not(is_opened("a") || is_opened("a"));
+		shell(changes[i][0]);
+		expect(DISK USE_QCOW2, "a", changes[i][1]);
+		expect(DISK USE_QCOW2, "a", changes[i][1]);
+	}
+}
+
+Test(storage_have, an_unchanged_overlay_still_needs_its_base)
+{
+	shell(CREATE "a 1M; " CREATE "-b a -F qcow2 top");
+	for (int i = 0; i < 3; i++)
+		expect(DISK USE_QCOW2, "top", NULL);
+	shell("rm a");
+	expect(DISK USE_QCOW2, "top", "/a, which does not exist");
 }
 
 /* ---- rights */
