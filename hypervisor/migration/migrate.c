@@ -242,6 +242,8 @@ static enum job_step gone(struct job *j, struct migration *m)
 				  "the VM is no longer on this host, and libvirt does not confirm "
 				  "that it left by migration%s%s",
 				  m->error[0] ? ": " : "", m->error);
+	if (!j->paused_us) /* it left while no hypervisord watched, perhaps long ago */
+		j->paused_us = domain_log_left_us(j->name, CLOCK_MONOTONIC);
 	j->permille = 1000;
 	j->phase = DELIVER;
 	if (j->rounds)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/running/domain_log.h"
 
+#include "base/clock.h"
 #include "proto/ids.h"
 
 #include <ctype.h>
@@ -104,4 +105,20 @@ Hv__Cause domain_log_cause(const char *name)
 	return cause == HV__CAUSE__CAUSE_GUEST_SHUTDOWN && before_boot(st.st_mtime)
 		   ? HV__CAUSE__CAUSE_NONE
 		   : cause;
+}
+
+uint64_t domain_log_left_us(const char *name, clockid_t clock)
+{
+	_cleanup_free_ char *path = hv_xasprintf(DOMAIN_LOG_DIR "/%s.log", name);
+	uint64_t changed_us, wall_us, ago_us, now_us;
+	struct stat st;
+
+	if (!domain_log_left(name) || stat(path, &st) < 0)
+		return 0;
+	changed_us =
+	    (uint64_t)st.st_mtim.tv_sec * HV_US_PER_S + (uint64_t)st.st_mtim.tv_nsec / 1000;
+	wall_us = clock_us(CLOCK_REALTIME);
+	ago_us = wall_us > changed_us ? wall_us - changed_us : 0;
+	now_us = clock_us(clock);
+	return now_us > ago_us ? now_us - ago_us : 1;
 }

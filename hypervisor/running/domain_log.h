@@ -17,6 +17,8 @@
 #include "base/base.h"
 #include "proto/log.pb-c.h"
 
+#include <time.h>
+
 #define DOMAIN_LOG_DIR "/var/log/libvirt/qemu"
 #define DOMAIN_LOG_TAIL 65536 /* bytes that are looked at */
 
@@ -31,7 +33,9 @@ static inline bool domain_log_left(const char *name)
 {
 	return domain_log_cause(name) == HV__CAUSE__CAUSE_MIGRATED;
 }
-/* The same for the last bytes of a log. */
+/* When it left, by that clock: the log's last change. 0: it has not left. */
+uint64_t domain_log_left_us(const char *name, clockid_t clock);
+/* As domain_log_cause(), for the last bytes of a log. */
 Hv__Cause domain_log_says(const char *text, size_t len);
 
 #endif
