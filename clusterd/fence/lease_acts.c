@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/condition.h"
 #include "base/file.h"
+#include "clusterd/fence/lease/departures.h"
 #include "clusterd/fence/lease/grants.h"
 #include "clusterd/fence/lease/listener.h"
 #include "clusterd/fence/probe_acts.h"
@@ -127,6 +128,37 @@ static bool has_bad_link(const struct lease_acts *l)
 	return clusterd_keeper_runs(l) && l->orders.lease.on && l->report.lease.bad_link;
 }
 
+/* A note that cannot be written costs only the way by the probes. */
+static void note_departures(struct clusterd *d)
+{
+	struct lease_acts *l = &d->lease;
+
+	if (departures_note(driver_cluster(d->driver), d->list.self, &l->departures) ||
+	    !l->departures_written)
+		l->departures_written = file_replace(
+		    BOARD_FOLDER "/" DEPARTURES_FILE, &l->departures, sizeof(l->departures),
+		    &(struct file_options){.flags = FILE_VOLATILE});
+}
+
+/* True: a result was proposed. */
+static bool relay_departure(struct clusterd *d)
+{
+	_cleanup_message_ Hv__OpResult *res = NULL;
+	struct lease_acts *l = &d->lease;
+	Hv__Event ev = HV__EVENT__INIT;
+
+	if (!driver_current(d->driver) || driver_pending(d->driver, l->departure_mark))
+		return false;
+	res = departures_heard(driver_cluster(d->driver), &l->orders.lease, fresh_report(l),
+			       boot_us(), driver_time_at(d->driver, mono_us()));
+	if (!res)
+		return false;
+	ev.body_case = HV__EVENT__BODY_OP_RESULT;
+	ev.op_result = res;
+	l->departure_mark = driver_propose(d->driver, &ev, RL_COMMAND, 0);
+	return true;
+}
+
 /* True: something was proposed. */
 static bool listen_to_absent(struct clusterd *d)
 {
@@ -157,6 +189,8 @@ void clusterd_lease_look(struct clusterd *d)
 	grants_settle(&d->lease.orders.lease, driver_cluster(d->driver), driver_status(d->driver),
 		      &d->list);
 	clusterd_lease_publish(d);
+	note_departures(d);
+	relay_departure(d);
 	listen_to_absent(d);
 }
 
@@ -224,7 +258,7 @@ static void on_timer(void *user)
 		executor_call_off_migrations(d->executor);
 	spare_the_ring(d, stalls);
 	/* Without quorum, the end of the lease begins the grace of quorum_loss. */
-	if (listen_to_absent(d) || !node_set_equal(&before, &l->heard) ||
+	if (relay_departure(d) || listen_to_absent(d) || !node_set_equal(&before, &l->heard) ||
 	    (l->orders.lease.on && !driver_current(d->driver)))
 		driver_wake(d->driver);
 }

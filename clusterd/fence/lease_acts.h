@@ -4,6 +4,7 @@
 #define HV_CLUSTERD_FENCE_LEASE_ACTS_H
 
 #include "clusterd/fence/lease/binding.h"
+#include "fence/departure.h"
 #include "fence/keeper/board.h"
 #include "quorum/view.h"
 
@@ -17,7 +18,9 @@ struct lease_acts {
 	int board_error, key_error, note_error;
 	struct rl_alone note; /* in /run (last_host_acts.c) */
 	struct node_set heard;
-	uint64_t mark;
+	uint64_t mark, departure_mark; /* a barrier holds only the second proposal */
+	struct departures departures;
+	bool departures_written;
 	uint64_t ring_worked_us;
 	bool stays_out;			  /* of the ring, for its bad link */
 	unsigned unheard_s[HV_MAX_NODES]; /* of members, as orders.lease.hosts */

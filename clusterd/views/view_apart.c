@@ -32,6 +32,7 @@ char *view_apart_barrier(const struct cluster *c)
 /*
  * A guest that its source lacks may have run on there and crashed, which leaves the target's copy older
  * than the disks. So only the source can say that the guest has left, and only the log tells the target.
+ * Where the source's probes can say it (fence/departure.h), the wait ends by itself.
  */
 char *view_apart_migration(const struct view *v, const struct vm *vm)
 {

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "fence/keeper/departure_watch.h"
 #include "fence/keeper/disk_reads.h"
 
 #include <sched.h>
@@ -38,6 +39,7 @@ static enum lease_disks look_at(struct disk_reads *reads, const char *folder,
 
 static int serve(void *user)
 {
+	static struct departure_watch watch;
 	static struct disk_reads reads;
 	static struct disk_round round;
 	const struct start *s = user;
@@ -56,6 +58,7 @@ static int serve(void *user)
 			round.guests[i].disks =
 			    look_at(&reads, s->reader->status_folder, &round.guests[i]);
 		disk_reads_sweep(&reads);
+		departure_watch_look(&watch, s->reader->lock_folder, &round.departed);
 		send(STDIN_FILENO, &round, sizeof(round), MSG_DONTWAIT | MSG_NOSIGNAL);
 	}
 	return 0;
@@ -88,7 +91,7 @@ void disk_reader_begin(struct disk_reader *r, uint64_t now_us)
 	while (r->child && recv(r->socket, &r->answer, sizeof(r->answer), MSG_DONTWAIT) > 0)
 		continue;
 	if (now_us >= r->answer.asked_us + DISK_ANSWER_COUNTS_US)
-		r->answer.count = 0;
+		r->answer.count = r->answer.departed.count = 0;
 	r->question.asked_us = now_us;
 	r->question.count = 0;
 }

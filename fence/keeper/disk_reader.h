@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * disk_reader.h - lease-keeper's child, which finds out whose disks hang while the host is apart.
+ * disk_reader.h - lease-keeper's child, which finds out whose disks hang while the host is apart,
+ * and which guests have left by migration (departure_watch.h).
  *
  * The child is a fork with locked memory, so it works while the system disk hangs. It is a process
  * of its own, because one with a thread that hangs in the kernel cannot end. It reads only when it is
@@ -10,12 +11,12 @@
 #define HV_FENCE_KEEPER_DISK_READER_H
 
 #include "base/child.h"
-#include "fence/lease.h"
+#include "fence/departure.h"
 
 #define DISK_HANG_US (8 * HV_US_PER_S) /* as long as hypervisord waits for a storage */
 #define DISK_ANSWER_COUNTS_US (4 * HV_US_PER_S)
 
-/* A question, and with `disks` its answer. */
+/* A question, and with `disks` and `departed` its answer. */
 struct disk_round {
 	uint64_t asked_us;
 	uint32_t count;
@@ -24,12 +25,14 @@ struct disk_round {
 		pid_t pid;
 		enum lease_disks disks;
 	} guests[LEASE_GUESTS];
+	struct departures departed;
 };
 
 /* Begins with the first three members. */
 struct disk_reader {
 	const char *status_folder; /* libvirt's */
-	const char *lock_folder;   /* a child does not begin while an earlier one still hangs */
+	const char
+	    *lock_folder; /* the board's; a child does not begin while an earlier one still hangs */
 	uint64_t hang_us;
 	struct child *child;
 	int socket; /* only with a child */

@@ -98,6 +98,9 @@ static void count_guests(struct keeper *k)
 
 	k->counted_us = boot_us();
 	disk_reader_begin(&k->reader, k->counted_us);
+	for (size_t i = 0; i < k->reader.answer.departed.count; i++)
+		departure_add(&groups[LEASE_NONE_HANG], &k->reader.answer.departed.items[i],
+			      k->counted_us);
 	for (struct dirent *entry; folder && (entry = readdir(folder));) {
 		char *dot = strrchr(entry->d_name, '.');
 		pid_t pid;

@@ -2,6 +2,7 @@
 /* lease-keeper on each host, and the datagrams between them. */
 #include "tests/sim/vms_probes.h"
 
+#include "clusterd/fence/lease/departures.h"
 #include "clusterd/fence/lease/grants.h"
 #include "clusterd/fence/lease/listener.h"
 #include "proto/message.h"
@@ -77,11 +78,26 @@ static void send_one(struct sim *s, const struct host *from, Hv__Probe p)
 	       all->n_late % LATE_PROBES);
 }
 
+/* As fence/keeper/departure_watch.c, but without the time. */
+static void add_departures(struct sim *s, const struct host *h, const struct keeper *k,
+			   struct lease_guests *g)
+{
+	for (size_t i = 0; i < k->departures.count; i++) {
+		int vm = vms_find(s, k->departures.items[i].uuid);
+
+		if (vm < 0 || !vms_dom(s, h->id, vm)->left)
+			continue;
+		departure_add(g, &k->departures.items[i], 0);
+		vms_dom(s, h->id, vm)->owed = false;
+	}
+}
+
 static void count_guests(struct sim *s, const struct host *h, const struct keeper *k,
 			 struct lease_guests *ret)
 {
 	struct lease_guests groups[LEASE_DISKS_COUNT] = {0};
 
+	add_departures(s, h, k, &groups[LEASE_NONE_HANG]);
 	for (int vm = 0; vm < VMS; vm++)
 		if (vms_dom(s, h->id, vm)->state == DOM_RUNNING)
 			lease_guests_add(&groups[hung_disks_of(s, k, vm)], vms_of(s)->name[vm]);
@@ -269,11 +285,18 @@ static Hv__NodeHeard *news_of(struct mind *m, const struct keeper *k)
 			     (struct listener_sight){reaches, m}, mind_mono(m));
 }
 
+static Hv__OpResult *departure_of(struct mind *m, const struct keeper *k)
+{
+	return departures_heard(m->c, &k->orders, &k->lease.report, mind_mono(m),
+				cluster_time_at(&m->time, mind_mono(m)));
+}
+
 static bool has_news(struct mind *m, const struct keeper *k)
 {
 	_cleanup_message_ Hv__NodeHeard *news = news_of(m, k);
+	_cleanup_message_ Hv__OpResult *res = departure_of(m, k);
 
-	return news;
+	return news || res;
 }
 
 static void tick(struct sim *s, struct host *h, uint64_t arg)
@@ -323,6 +346,7 @@ void probes_power_off(struct sim *s, struct host *h)
 	k->orders = (struct lease_orders){0};
 	k->binding = (struct binding){0};
 	k->note = (struct rl_alone){0};
+	k->departures.count = 0;
 	k->lease.report = (struct lease_report){0};
 	probes_keeper_crashes(s, h);
 }
@@ -400,6 +424,21 @@ void mind_probes_list(struct mind *m)
 	grants_list(&k->orders, &m->list);
 }
 
+static void relay_departure(struct mind *m, const struct keeper *k)
+{
+	_cleanup_message_ Hv__OpResult *res =
+	    proposer_pending(m->proposer, m->departure_mark) ? NULL : departure_of(m, k);
+	Hv__Event ev = HV__EVENT__INIT;
+
+	if (!res)
+		return;
+	sim_trace(m->s, "node %u of host %u: its guest has left", m->h->id, res->node);
+	coverage_add(&m->s->result->coverage, "departure told by probes", 1);
+	ev.body_case = HV__EVENT__BODY_OP_RESULT;
+	ev.op_result = res;
+	m->departure_mark = mind_propose(m, &ev, RL_COMMAND, 0);
+}
+
 void mind_probes_look(struct mind *m)
 {
 	_cleanup_message_ Hv__NodeHeard *news = NULL;
@@ -415,6 +454,8 @@ void mind_probes_look(struct mind *m)
 	settle(m, k);
 	for (size_t i = 0; vms_host_works(m->h) && i < cluster_node_count(m->c); i++)
 		check_grants(m->s, m, cluster_node_at(m->c, i));
+	departures_note(m->c, m->h->id, &k->departures);
+	relay_departure(m, k);
 	if (!proposer_pending(m->proposer, m->heard_mark))
 		news = news_of(m, k);
 	if (!news)

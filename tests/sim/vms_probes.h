@@ -10,7 +10,7 @@
 #define HV_TESTS_SIM_VMS_PROBES_H
 
 #include "clusterd/fence/lease/binding.h"
-#include "fence/lease.h"
+#include "fence/departure.h"
 #include "tests/sim/vms.h"
 
 #define LATE_PROBES 64
@@ -33,8 +33,9 @@ struct witness_round {
 struct keeper {
 	struct lease_orders orders; /* the board, which only a boot empties */
 	struct lease lease;
-	struct binding binding; /* on the board, too */
-	struct rl_alone note;	/* beside it */
+	struct binding binding;	      /* on the board, too */
+	struct rl_alone note;	      /* beside it */
+	struct departures departures; /* beside it, too */
 	struct witness_round round;
 	uint64_t powers; /* when a story of vms_ties.c began */
 	uint64_t hangs_until_us;

@@ -209,6 +209,7 @@ struct vms_world {
 		uint64_t written_us;
 	} local_history[VMS];
 	uint32_t most_starts, most_migrations; /* highest settings so far */
+	hv_op_id said_ending[VMS]; /* the latest migration that has been reported as ending */
 	uint64_t starts, stops, migrations, fences, commands;
 	struct vms_event *log;
 	size_t n_log, cap_log;
@@ -243,7 +244,7 @@ struct job {
 	hv_node_id fenced;
 	Hv__Power power;
 	hv_node_id machine;
-	uint64_t began_us, ended_us, mark;
+	uint64_t began_us, ended_us, mark, ending_mark;
 };
 
 /* The record in vms_brakes.c of a node, and of a device's latest tester. */
@@ -323,7 +324,7 @@ struct mind {
 	struct feeder *feeder;	    /* NULL: no watchdog */
 	uint64_t feeder_due_us;
 	struct absence absence;
-	uint64_t heard_mark;
+	uint64_t heard_mark, departure_mark;
 	struct mind_site site;
 	uint64_t proof_due_us; /* a wait that is over then */
 	bool ignoring;	       /* quorum_loss=ignore is in force */

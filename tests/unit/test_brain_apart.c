@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Hosts that are no members but are still heard: the brain, its listener, and the grants. */
+#include "clusterd/fence/lease/departures.h"
 #include "clusterd/fence/lease/grants.h"
 #include "clusterd/fence/lease/listener.h"
 #include "clusterd/requests/command.h"
@@ -131,6 +132,70 @@ Test(apart, a_guest_that_has_arrived_paused_is_named_and_spares_nothing)
 	cr_assert(strstr(node(w, 3)->reason.text, "not running: web1 (paused)"));
 	tick(w, 60100);
 	assert_node(w, 3, NODE_FENCING);
+}
+
+/* web1 migrates from host3 to host2, and host3 leaves. Returns what host3 has noted. */
+static struct departure leave_while_migrating(uint32_t level)
+{
+	struct departures note = {0};
+
+	w = world_of_level(3, level);
+	running_vm(w, "web1", 3);
+	vm_migrate(w, "web1", "host2");
+	cr_assert(!departures_note(w->c, 2, &note), "the target notes nothing");
+	cr_assert(departures_note(w->c, 3, &note) && note.count == 1);
+	cr_assert(!departures_note(w->c, 3, &note));
+	w->heard = "3";
+	view(w, "12", "", false);
+	tick(w, 20000);
+	note.items[0].left_us = NOW_US - 7 * HV_US_PER_S;
+	return note.items[0];
+}
+
+/* `d` NULL: the probes merely lack the guest. */
+static bool relays(const struct departure *d)
+{
+	struct lease_orders o = {.self = 1, .on = true, .heard_us = HEARD_US};
+	struct lease_guests *g = &hears(1, NULL)->guests;
+	_cleanup_message_ Hv__OpResult *res = NULL;
+	Hv__Event ev = HV__EVENT__INIT;
+
+	if (d)
+		departure_add(g, d, NOW_US);
+	lease_guests_add(g, "web2");
+	res = departures_heard(w->c, &o, &reports[1], NOW_US, w->now_us);
+	if (!res)
+		return false;
+	ev.body_case = HV__EVENT__BODY_OP_RESULT;
+	ev.op_result = res;
+	step(w, &ev, 1);
+	return true;
+}
+
+Test(apart, a_guest_that_has_left_a_host_that_is_apart_is_resumed_at_its_target)
+{
+	struct departure d = leave_while_migrating(20);
+
+	cr_assert(relays(&d));
+	assert_vm(w, "web1", VM_RESUMING, 2);
+	cr_assert_eq(outage_duration_ms(cluster_vm_by_name(w->c, "web1")->downtime.ongoing), 7000);
+	cr_assert(!relays(&d), "only once");
+	result(w, "web1", HV_OK, RUNNING);
+	view(w, "123", "", false);
+	report(w, 3, "");
+	assert_vm(w, "web1", VM_RUNNING, 2);
+}
+
+Test(apart, only_the_departure_of_this_vm_by_this_migration_counts)
+{
+	struct departure d = leave_while_migrating(19), earlier = d, other = d;
+
+	earlier.op--;
+	other.uuid[0] ^= 1;
+	cr_assert(!relays(NULL) && !relays(&earlier) && !relays(&other));
+	view(w, "1", "", true);
+	cr_assert(!relays(&d), "not behind a barrier");
+	assert_vm(w, "web1", VM_MIGRATING, 3);
 }
 
 Test(apart, a_guest_that_an_administrator_has_paused_spares_its_host)

@@ -13,6 +13,7 @@ import pytest
 from labkit import wait_until
 from support import qemu_starts
 
+from .partial import wait_said
 from .phases import PHASES, Hold, Missed, found, install_hook, lose, processes, qemus, send
 from .ring import wait_one
 
@@ -168,4 +169,62 @@ def test_a_half_arrived_copy_does_not_delay_the_failover(drill, phase, stuck):
     waited = (report["vms"][0]["decided_us"] - report["fenced_us"]) / 1e6
     drill.note(f"the start was decided {waited:.1f} s after the proof")
     assert waited < 9, "libvirt's own patience with QEMU is 10 s"
+    wait_one(drill.cluster)
+
+
+def paused_s(matrix):
+    """The latest outage, as `vm history` has it."""
+    return matrix.cluster.json("vm", "history", matrix.mover)["outages"][0]["duration_ms"] / 1000
+
+
+def migrate_without(matrix, phase, host, program):
+    """A daemon dies in that phase of a migration from host1 to host2, and stays dead. Returns when."""
+    matrix.place("host1")
+    hold = Hold(matrix.lab, matrix.mover, "host1", "host2", phase)
+    try:
+        matrix.cluster.run("vm", "migrate", matrix.mover, "--to", "host2")
+        hold.until_there()
+        since = time.time()
+        matrix.lab.end_service(host, program)
+    finally:
+        hold.let_go()
+    return since
+
+
+@pytest.mark.parametrize("program,phases", [("clusterd", ("Prepare", "Perform", "Finish", "Confirm")), ("corosync", ("Finish",))],
+                         ids=["clusterd", "corosync"])
+def test_a_guest_goes_on_while_its_source_is_apart(drill, program, phases):
+    """a daemon of a migration's source dies in each phase, and stays dead: the same boot of the guest goes on at the target"""
+    matrix = Matrix(drill)
+    drill.guests(1, on="host1", linux=0, stem="keeps")    # or host1 would be given up
+    boots = drill.boots(matrix.mover)
+    for phase in phases:
+        since = migrate_without(matrix, phase, "host1", program)
+        wait_until(lambda: matrix.agreed() and drill.where(matrix.mover) == ["host2"], 60, f"{phase}: it runs on host2")
+        drill.speak([matrix.mover])
+        silent, counted = matrix.silence(since), paused_s(matrix)
+        drill.note(f"{phase}: silent for {silent:.1f} s, and the history has {counted:.1f} s")
+        assert drill.cluster.nodes()["host1"]["state"] == "manager-down" and drill.boots(matrix.mover) == boots
+        assert phase in ("Finish", "Confirm") or abs(silent - counted) < 2      # those two hold the guest themselves
+        drill.lab.allow_restart("host1", program)
+    wait_one(drill.cluster)
+
+
+def test_a_pause_that_nobody_watched_is_named_and_counted(drill):
+    """a migration ends while its source has no clusterd and no proof: the guest waits, and the history has all of its pause"""
+    matrix = Matrix(drill)
+    drill.guests(1, on="host1", linux=0, stem="keeps")
+    matrix.place("host1")
+    readers = processes(drill.lab, "host1", "disk-reader")
+    send(readers, signal.SIGSTOP)
+    since = migrate_without(matrix, "Perform", "host1", "clusterd")
+    wait_until(lambda: not qemus(drill.lab, "host1", matrix.mover), 60, "the guest has left")
+    wait_said(drill, f"VM {matrix.mover} may stay paused")
+    time.sleep(10)
+    assert drill.cluster.vms()[matrix.mover]["state"] == "migrating", "a guest that is missing at its source proves nothing"
+    drill.lab.allow_restart("host1", "clusterd")
+    wait_until(matrix.agreed, 60, "it runs again")
+    send(readers, signal.SIGCONT)
+    drill.speak([matrix.mover])
+    assert paused_s(matrix) > 10 and abs(matrix.silence(since) - paused_s(matrix)) < 2
     wait_one(drill.cluster)
