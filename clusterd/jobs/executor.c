@@ -425,8 +425,7 @@ void executor_progress(struct executor *e, const struct cluster *c, const Hv__Hv
 	struct job *j = job_find(e, p->id);
 	Hv__Event ev = HV__EVENT__INIT;
 
-	if (!op || !j || op->kind != OP_VM_MIGRATE || p->ending == !!(op->flags & OP_F_ENDING) ||
-	    (p->ending && !migration_end_is_awaited(c, op)) ||
+	if (!op || !j || !migration_ending_is_news(c, op, p->ending) ||
 	    e->ops.pending(e->user, j->ending_mark))
 		return;
 	body.op = op->id;

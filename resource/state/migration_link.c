@@ -54,12 +54,18 @@ bool migration_slot_is_free(const struct cluster *c, const struct node *n)
 		n->migrations_ending == n->migrations_running && migration_goes_ahead(c));
 }
 
-bool migration_end_is_awaited(const struct cluster *c, const struct operation *op)
+static bool end_is_awaited(const struct cluster *c, const struct operation *op)
 {
 	const struct node *n = cluster_node(c, op->node);
 
 	return n && (n->admin == NODE_DRAINING || n->going) &&
 	       n->owned.count > n->migrations_running && migration_goes_ahead(c);
+}
+
+bool migration_ending_is_news(const struct cluster *c, const struct operation *op, bool ending)
+{
+	return op->kind == OP_VM_MIGRATE && ending != !!(op->flags & OP_F_ENDING) &&
+	       (!ending || end_is_awaited(c, op));
 }
 
 void migration_note_ending(struct cluster *c, hv_node_id proposer, const Hv__MigrationEnding *ev)

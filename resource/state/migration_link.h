@@ -28,8 +28,8 @@ uint32_t migration_mib_per_s(const struct cluster *c);
  */
 bool migration_slot_is_free(const struct cluster *c, const struct node *n);
 bool migration_goes_ahead(const struct cluster *c);
-/* Should the source of this migration say when it has nearly ended? Only a host that sends all its VMs away does. */
-bool migration_end_is_awaited(const struct cluster *c, const struct operation *op);
+/* Is the source to propose that this migration has nearly ended, or no longer? Only a host that sends all its VMs away does. */
+bool migration_ending_is_news(const struct cluster *c, const struct operation *op, bool ending);
 /* For the brain. */
 void migration_note_ending(struct cluster *c, hv_node_id proposer, const Hv__MigrationEnding *ev);
 

@@ -118,6 +118,7 @@ void vms_lease_check(struct mind *m, uint64_t index); /* after each entry */
 /* ---- vms_exec.c */
 void exec_reconcile(struct mind *m);
 void exec_done(struct mind *m, hv_op_id op, enum hv_rc rc); /* one that is no call */
+void exec_progress(struct mind *m, const struct call *call, bool ending);
 void exec_result(struct mind *m, const struct call *call, const struct outcome *out);
 void exec_hypervisor_up(struct mind *m); /* jobs under way are asked for again */
 
@@ -158,6 +159,7 @@ void vms_creates_again(struct sim *s, struct host *h); /* libvirt works on what 
 /* ---- vms_move.c */
 bool vms_move_begin(struct sim *s, struct host *h, int k, hv_node_id target, bool hot);
 bool vms_move_active(struct sim *s, hv_node_id host, int k);
+bool vms_move_is_ending(struct sim *s, hv_node_id host, int k);
 void vms_move_abort(struct sim *s, hv_node_id host, int k);
 /* The target was told to destroy what came of it, and nothing had. */
 void vms_move_given_up(struct sim *s, hv_node_id target, int k);

@@ -369,7 +369,8 @@ static bool is_member(const struct mind *m, hv_node_id host)
 	return n && (n->state == NODE_ONLINE || n->state == NODE_JOINING);
 }
 
-static uint32_t under_way(const struct mind *m, hv_node_id host, enum op_kind kind)
+static uint32_t under_way(const struct mind *m, hv_node_id host, enum op_kind kind,
+			  bool with_ending)
 {
 	const struct vms_world *w = vms_of(m->s);
 	uint32_t count = 0;
@@ -378,6 +379,9 @@ static uint32_t under_way(const struct mind *m, hv_node_id host, enum op_kind ki
 		const struct call *call = &w->calls[i];
 		const struct host *h = &m->s->hosts[call->host - 1];
 
+		if (!with_ending && call->used && call->vm >= 0 &&
+		    w->said_ending[call->vm] == call->op)
+			continue;
 		if (call->used && call->kind == kind && !call->cancelled && !call->superseded &&
 		    call->phase != CALL_ANSWERS && h->power && h->powers == call->powers)
 			count +=
@@ -391,12 +395,15 @@ static uint32_t under_way(const struct mind *m, hv_node_id host, enum op_kind ki
 void vms_check_call(struct mind *m, const struct call *call)
 {
 	struct vms_world *w = vms_of(m->s);
-	uint32_t count = under_way(m, call->host, call->kind);
+	uint32_t count = under_way(m, call->host, call->kind, true);
 
 	w->asked_calls++;
 	if (call->kind == OP_VM_START && count > w->most_starts)
 		sim_fail(m->s, "I7: host %u starts %u VMs at a time", call->host, count);
-	if (call->kind == OP_VM_MIGRATE && count > w->most_migrations)
+	if (call->kind != OP_VM_MIGRATE || count <= w->most_migrations)
+		return;
+	/* One more may begin ahead, beside migrations that are ending. */
+	if (count > w->most_migrations + 1 || under_way(m, call->host, call->kind, false) == count)
 		sim_fail(m->s, "I7: host %u takes part in %u migrations at a time", call->host,
 			 count);
 }

@@ -3,6 +3,7 @@
  * clusterd/jobs/executor.h says). */
 #include "resource/controller/members/list_change.h"
 #include "resource/controller/maintenance/roll.h"
+#include "resource/state/migration_link.h"
 #include "tests/sim/vms.h"
 #include "tests/sim/vms_probes.h"
 
@@ -242,6 +243,30 @@ void exec_result(struct mind *m, const struct call *call, const struct outcome *
 		intake_guest_reset(m->intake, vms_of(m->s)->uuid[call->vm]);
 	if (call->vm >= 0 && out->observed != HV__OBSERVED__OBSERVED_UNKNOWN)
 		intake_observed(m->intake, vms_of(m->s)->uuid[call->vm], out->observed);
+}
+
+void exec_progress(struct mind *m, const struct call *call, bool ending)
+{
+	const struct operation *op = cluster_op(m->c, call->op);
+	Hv__MigrationEnding body = HV__MIGRATION_ENDING__INIT;
+	struct job *j = job_find(m, call->op);
+	Hv__Event ev = HV__EVENT__INIT;
+
+	if (!op || !j || !migration_ending_is_news(m->c, op, ending) ||
+	    proposer_pending(m->proposer, j->ending_mark))
+		return;
+	sim_trace(m->s, "node %u: the move of %s is %s", m->h->id, vms_of(m->s)->name[call->vm],
+		  ending ? "ending" : "no longer ending");
+	coverage_add(&m->s->result->coverage,
+		     ending ? "migration ending" : "migration no longer ending", 1);
+	if (ending)
+		vms_of(m->s)->said_ending[call->vm] = op->id;
+	body.op = op->id;
+	body.ending = ending;
+	ev.body_case = HV__EVENT__BODY_MIGRATION_ENDING;
+	ev.migration_ending = &body;
+	j->ending_mark = mind_propose(m, &ev, RL_COMMAND, 0);
+	mind_wake(m);
 }
 
 void exec_done(struct mind *m, hv_op_id op, enum hv_rc rc)

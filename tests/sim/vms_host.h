@@ -155,6 +155,7 @@ struct move {
 	int vm;
 	hv_node_id src, dst;
 	uint64_t src_powers, dst_powers, src_life, dst_life, silent_us;
+	uint64_t sends_us, sent_us; /* when PERFORM began, and when it is to end */
 };
 
 /* What happened to QEMUs, for whoever wants to know afterwards. */

@@ -197,6 +197,8 @@ static void do_move(struct sim *s, struct host *h, size_t n)
 			vms_move_abort(s, h->id, call->vm);
 		if (late)
 			call->deadline_us = s->now_us + SETTLE_US;
+		if (process_runs(h) && h->proc.incarnation == call->incarnation && !call->orphan)
+			exec_progress(h->proc.mind, call, vms_move_is_ending(s, h->id, call->vm));
 		call_again(s, n);
 	} else if (call->phase == CALL_BEGUN && call->out.rc == HV_TRY_AGAIN) {
 		call_done_seen(s, h, n,

@@ -16,7 +16,9 @@
 #include "tests/sim/vms_local.h"
 
 #define LOOK_AGAIN_US (300 * MS)
-#define SILENCE_US (5 * SEC) /* keepalive of the connection between the two */
+#define SILENCE_US (5 * SEC)	/* keepalive of the connection between the two */
+#define LEAD_US (600 * MS)	/* so long before its end a migration is ending */
+#define FIRST_PASS_US (4 * SEC) /* at most; a guest that takes longer is busy */
 
 static struct prng *chance(struct sim *s)
 {
@@ -45,6 +47,22 @@ static struct move *find(struct sim *s, hv_node_id host, int k)
 bool vms_move_active(struct sim *s, hv_node_id host, int k)
 {
 	return find(s, host, k) != NULL;
+}
+
+/* As converge_is_ending(): a busy guest's first pass seems to be its last, until the next one begins. */
+bool vms_move_is_ending(struct sim *s, hv_node_id host, int k)
+{
+	const struct move *v = find(s, host, k);
+	uint64_t pass_ends_us;
+
+	if (!v || v->phase < MOVE_PERFORM)
+		return false;
+	if (v->phase > MOVE_PERFORM)
+		return v->sent_us <= v->sends_us + FIRST_PASS_US;
+	pass_ends_us = v->sends_us + FIRST_PASS_US;
+	if (v->sent_us < pass_ends_us)
+		pass_ends_us = v->sent_us;
+	return s->now_us + LEAD_US >= pass_ends_us && s->now_us <= pass_ends_us + LEAD_US;
 }
 
 static void on_move(struct sim *s, struct host *h, uint64_t arg);
@@ -285,8 +303,13 @@ static void advance(struct sim *s, struct move *v)
 	} else if (v->phase == MOVE_CONFIRM) {
 		confirm(s, v);
 	} else {
-		v->phase++;
-		move_at(s, v, phase_us(s, v->phase));
+		uint64_t takes_us = phase_us(s, ++v->phase);
+
+		if (v->phase == MOVE_PERFORM) {
+			v->sends_us = s->now_us;
+			v->sent_us = s->now_us + takes_us;
+		}
+		move_at(s, v, takes_us);
 	}
 }
 

@@ -292,7 +292,7 @@ Test(brain_drain, one_more_migration_begins_when_all_others_are_ending)
 {
 	struct world *w = draining_five(world_new(2));
 
-	cr_expect(migration_end_is_awaited(w->c, vm_op(w, "a")));
+	cr_expect(migration_ending_is_news(w->c, vm_op(w, "a"), true));
 	say_ending(w, "a", 1, true);
 	say_ending(w, "b", 2, true); /* only the source knows */
 	assert_vm(w, "c", VM_RUNNING, 1);
@@ -328,8 +328,8 @@ Test(brain_drain, a_limit_that_was_set_stays_strict_unless_migrate_ahead_is_on)
 		set(w, "migrate_parallel", cases[i].parallel);
 		set(w, "migrate_ahead", cases[i].ahead);
 		draining_five(w);
-		cr_expect_eq(migration_end_is_awaited(w->c, vm_op(w, "a")), cases[i].goes_ahead,
-			     "%zu", i);
+		cr_expect_eq(migration_ending_is_news(w->c, vm_op(w, "a"), true),
+			     cases[i].goes_ahead, "%zu", i);
 		say_ending(w, "a", 1, true);
 		say_ending(w, "b", 1, true);
 		cr_expect_eq(vm(w, "c")->state == VM_MIGRATING, cases[i].goes_ahead, "%zu", i);
