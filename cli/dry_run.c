@@ -2,6 +2,7 @@
 #include "cli/dry_run.h"
 
 #include "base/text.h"
+#include "cli/host_findings.h"
 #include "cli/output/document.h"
 #include "cli/output/effects.h"
 #include "cli/output/fault.h"
@@ -105,7 +106,7 @@ static void drop_held(struct dry_run *d)
 
 /* Sends the first `count` held commands, until one is not taken. */
 static enum client_result send_first(struct cli *cli, size_t count, struct plan_trial how,
-				     Hv__ControlResponse **ret)
+				     Hv__HostFindings *findings, Hv__ControlResponse **ret)
 {
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
 	enum client_result result = CLIENT_ANSWERED;
@@ -119,6 +120,7 @@ static enum client_result send_first(struct cli *cli, size_t count, struct plan_
 		one.more = i + 1 < count;
 		one.as_view = how.as_view;
 		one.obstacles = one.more ? NULL : (Hv__MoveObstacles *)how.obstacles;
+		one.findings = one.more ? NULL : findings;
 		request.try_command = &one;
 		message_freep(ret);
 		*ret = NULL;
@@ -129,11 +131,20 @@ static enum client_result send_first(struct cli *cli, size_t count, struct plan_
 	return result;
 }
 
+/* Only a first trial can tell which VMs would boot, so that the hosts are asked about those. */
 static enum client_result send_held(struct cli *cli, struct plan_trial how,
 				    Hv__ControlResponse **ret)
 {
-	enum client_result result = send_first(cli, current->n_held, how, ret);
+	_cleanup_message_ Hv__HostFindings *found = MESSAGE_NEW(host_findings);
+	enum client_result result;
 
+	host_findings_add_guests(cli, current->held, current->n_held, found);
+	result = send_first(cli, current->n_held, how, found->n_guests ? found : NULL, ret);
+	if (result == CLIENT_ANSWERED &&
+	    (*ret)->body_case == HV__CONTROL_RESPONSE__BODY_TRY_COMMAND &&
+	    host_findings_add_starts(cli, current->held, current->n_held,
+				     (*ret)->try_command->effects, found))
+		result = send_first(cli, current->n_held, how, found, ret);
 	drop_held(current);
 	return result;
 }
@@ -255,7 +266,8 @@ static void find_first_refusal(struct cli *cli)
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
 
 	if (current->held_before &&
-	    send_first(cli, current->held_before, (struct plan_trial){0}, &r) == CLIENT_ANSWERED &&
+	    send_first(cli, current->held_before, (struct plan_trial){0}, NULL, &r) ==
+		CLIENT_ANSWERED &&
 	    r->body_case == HV__CONTROL_RESPONSE__BODY_TRY_COMMAND && r->try_command->n_obstacles)
 		current->refusal = (enum hv_rc)r->try_command->obstacles[0]->rc;
 }

@@ -57,6 +57,7 @@
 	X(ROLE_GAINED,           "role-gained",           ROLES,      NOTE,    "@ gains a role", "") \
 	X(VM_MOVES,              "vm-moves",              VMS,        NOTE,    "moves to @", "move to @") \
 	X(VM_STARTS,             "vm-starts",             VMS,        NOTE,    "starts on @", "start on @") \
+	X(VM_ADOPTED,            "vm-adopted",            VMS,        NOTE,    "is adopted on @, where it runs already", "are adopted on @, where they run already") \
 	X(DATA_SET_ASIDE,        "data-set-aside",        DATA,       NOTE,    "has data moved to the trash", "have data moved to the trash") \
 	X(ROOM_NEEDED,           "room-needed",           DATA,       NOTE,    "needs # on @", "need # on @")
 /* clang-format on */

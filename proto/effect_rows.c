@@ -19,7 +19,7 @@
 /* clang-format off */
 /*        command, topics, kinds that are asked for */
 #define ROWS(X) \
-	X(VM_ADD,                  PLACES | TOPIC(FIREWALL), EFFECT(VM_STARTS)) \
+	X(VM_ADD,                  PLACES | TOPIC(FIREWALL), EFFECT(VM_STARTS) | EFFECT(VM_ADOPTED)) \
 	X(VM_REMOVE,               PLACES | BELONGS, EFFECT(VM_STOPS) | EFFECT(VM_REMOVED)) \
 	X(VM_START,                PLACES, EFFECT(VM_STARTS)) \
 	X(VM_STOP,                 RUNS, EFFECT(VM_STOPS)) \

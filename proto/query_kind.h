@@ -70,6 +70,7 @@ enum query_flag {
 	X(741, ADD_CHECK, add_check, AddCheck, add_check, NoArguments, no_arguments, ADMIN, 15, QUERY_READS | QUERY_HERE) \
 	X(742, START_CHECK, start_check, NoArguments, no_arguments, NoArguments, no_arguments, OPERATOR, 15, QUERY_READS | QUERY_HERE) \
 	X(600, CAN_RUN, can_run, CanRunQuery, can_run_query, CanRunAnswer, can_run_answer, ADMIN, 30, QUERY_READS) \
+	X(602, CAN_START, can_start, NoArguments, no_arguments, CanRunAnswer, can_run_answer, OPERATOR, 30, QUERY_READS | QUERY_XML) \
 	X(1520, CARRY, carry, CanRunQuery, can_run_query, CanRunAnswer, can_run_answer, ADMIN, 30, 0) \
 	X(1740, CARRY_STOPPED, carry_stopped, CanRunQuery, can_run_query, CanRunAnswer, can_run_answer, ADMIN, 30, QUERY_STREAM) \
 	X(1741, CARRY_CHECK, carry_check, MoveCheckQuery, move_check_query, MoveCheckAnswer, move_check_answer, OPERATOR, 30, QUERY_READS | QUERY_XML) \

@@ -25,7 +25,7 @@ struct firewall_look {
 	size_t overlap_looks;
 };
 
-/* `was` is NULL for a new VM, which had no ports. */
+/* `was` is NULL for a new VM, which had no ports unless it is adopted. */
 struct vm_change {
 	const struct vm *was, *is;
 	struct name_list before, after; /* its groups */
@@ -348,6 +348,13 @@ static void compare_placed_guards(struct comparison *cmp, const struct vm *was, 
 	}
 }
 
+/* The guest that is adopted as this VM: it has the same NICs, and nothing filters them. */
+static struct vm unfiltered(const struct vm *is)
+{
+	return (struct vm){
+	    .uuid = is->uuid, .name = is->name, .xml = is->xml, .changes = is->changes};
+}
+
 void compare_firewall(struct comparison *cmp)
 {
 	struct firewall_look look = {.cmp = cmp};
@@ -357,10 +364,11 @@ void compare_firewall(struct comparison *cmp)
 	for (size_t i = 0; i < cluster_vm_count(cmp->after); i++) {
 		const struct vm *is = cluster_vm_at(cmp->after, i);
 		const struct vm *was = cluster_vm(cmp->before, is->uuid);
+		const struct vm guest = unfiltered(is);
 
 		if (vm_is_replica_copy(is))
 			continue;
-		compare_groups(&look, was, is);
+		compare_groups(&look, trial_adopts(cmp->trial, is) ? &guest : was, is);
 		if (was)
 			compare_guards(cmp, was, is);
 		if (was && nic_entries_change(cmp, was, is))

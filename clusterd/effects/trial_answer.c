@@ -111,7 +111,7 @@ Hv__TryResponse *trial_answer(Hv__ForecastTrial *q, const struct image *state)
 	Hv__TryResponse *answer = MESSAGE_NEW(try_response);
 	struct trial t;
 
-	trial_begin(&t, state, q->now_us, q->obstacles);
+	trial_begin(&t, state, q->now_us, q->obstacles, q->findings);
 	for (size_t i = 0; i < q->n_commands; i++) {
 		if (i && q->commands[i]->in_turn)
 			trial_go_on(&t);

@@ -186,6 +186,7 @@ static bool begin_trial(struct dry_run *d, const struct view *v, Hv__TryRequest 
 	d->question->topics = ~d->unknown_topics;
 	d->question->with_survive = true;
 	d->question->obstacles = steal_ptr(req->obstacles);
+	d->question->findings = steal_ptr(req->findings);
 	trial_nics_add(v->c, NULL, d->question);
 	q.limit_ms = TRY_LIMIT_MS;
 	q.body_case = HV__FORECAST_QUESTION__BODY_TRIAL;

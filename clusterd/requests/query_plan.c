@@ -130,6 +130,9 @@ static enum hv_rc add_vm(const struct view *v, const Hv__QueryRequest *req, Hv__
 				 req->vm);
 	if (req->kind == HV_QUERY_LOCAL_DISKS && !(vm->copy && copy_may_be_whole(vm->copy)))
 		return view_fail(r, HV_NOT_FOUND, NULL, "the VM has no complete replica on a host");
+	/* Another host would miss the files that a takeover by its replica brings. */
+	if (req->kind == HV_QUERY_CAN_START && local_place(v->c, vm) && !local_host(v->c, vm))
+		return view_fail(r, HV_NODE_LOST, NULL, "the host of the VM's disks is not online");
 	plan->query->vm = hv_xstrdup(vm->name);
 	plan->query->uuid = hv_xstrdup(vm->uuid);
 	if (req->kind == HV_QUERY_SEED && usage_check_reach(v, vm, r) != HV_OK)
@@ -157,7 +160,7 @@ static enum hv_rc add_vm(const struct view *v, const Hv__QueryRequest *req, Hv__
 		return HV_OK;
 	}
 	if ((req->kind == HV_QUERY_LEAVE_DEFINITION || req->kind == HV_QUERY_VM_PLAN ||
-	     of_local_disks) &&
+	     req->kind == HV_QUERY_CAN_START || of_local_disks) &&
 	    local_host(v->c, vm)) {
 		add_target(v, local_host(v->c, vm), plan);
 		return HV_OK;

@@ -10,7 +10,7 @@ import { alertBox, button, iconText, prose, sentenceView, spinner } from "./widg
 
 /** The kinds by their weight. All others are warnings, also those of a later release. */
 const GRAVE = ["vm-stops", "vm-restarts", "port-opens"];
-const NOTE = ["role-lost", "role-gained", "vm-moves", "vm-starts", "data-set-aside", "room-needed", "vm-rejoins"];
+const NOTE = ["role-lost", "role-gained", "vm-moves", "vm-starts", "vm-adopted", "data-set-aside", "room-needed", "vm-rejoins"];
 
 /** @param {Effect} effect */
 const toneOf = ({ kind }) => (GRAVE.includes(kind) ? "error" : NOTE.includes(kind) ? "info" : "warning");

@@ -91,6 +91,22 @@ static void waive_links(xmlDocPtr doc, struct need_list *needs)
 			free(steal_ptr(n->obstacle));
 }
 
+static void read_needs(const Hv__CanRunQuery *q, xmlDocPtr doc, const char *xml,
+		       struct need_list *needs)
+{
+	_cleanup_kept_ struct kept_list kept = {0};
+
+	if (q->definition_only && xml) {
+		needs_add(needs, NEED_DEFINITION, xml);
+	} else if (q->starts && xml) {
+		kept_read_doc(doc, &kept);
+		needs_read_next(doc, &kept, needs);
+		needs_add(needs, NEED_DEFINITION, xml);
+	} else {
+		needs_read(q, doc, needs);
+	}
+}
+
 void can_run(virConnectPtr v, const Hv__CanRunQuery *q, Hv__CanRunAnswer *ret)
 {
 	_cleanup_free_ char *xml = NULL, *note = NULL, *why = NULL, *guest = NULL, *uuid = NULL;
@@ -105,10 +121,7 @@ void can_run(virConnectPtr v, const Hv__CanRunQuery *q, Hv__CanRunAnswer *ret)
 	}
 	doc = tree_read(q->running ? q->xml : xml);
 	guest = q->running ? xpath_first(doc, "/domain/name") : NULL;
-	if (q->definition_only && xml)
-		needs_add(&needs, NEED_DEFINITION, xml);
-	else
-		needs_read(q, doc, &needs);
+	read_needs(q, doc, xml, &needs);
 	uuid = q->definition_only ? NULL : xpath_first(doc, "/domain/uuid");
 	if (uuid && firewall_filters(uuid))
 		firewall_needs_read(doc, &needs);

@@ -93,6 +93,7 @@ static char *labelled(const struct reader *r, const char *letters)
 /*
  * A path only has to exist for a move or a change. These are refused for an obstacle, while a verdict
  * on rights that is wrong, because a hook of libvirt grants them, only makes the host the last choice.
+ * Dry runs ask for the rights, too.
  */
 static void add_used(const struct reader *r, enum need_kind kind, const char *value,
 		     const char *use)
@@ -102,7 +103,7 @@ static void add_used(const struct reader *r, enum need_kind kind, const char *va
 	if (!need_is_path(kind)) {
 		needs_add_used(r->list, kind, value, use);
 	} else if (kind == NEED_FOLDER || !is_new(r, value)) {
-		letters = r->next && *use ? labelled(r, use) : NULL;
+		letters = (r->next || r->query->opens) && *use ? labelled(r, use) : NULL;
 		needs_add_used(r->list, kind, value, letters ? letters : "");
 	}
 }

@@ -318,6 +318,17 @@ enum hv_rc query_can_run(struct query *q, const Hv__CanRunQuery *request, Hv__Ca
 	return *request->arrives && !reply->n_obstacles ? open_for_arrival(q, request) : HV_OK;
 }
 
+enum hv_rc query_can_start(struct query *q, const Hv__NoArguments *request, Hv__CanRunAnswer *reply)
+{
+	Hv__CanRunQuery start = HV__CAN_RUN_QUERY__INIT;
+
+	if (!*q->head->xml)
+		return query_fail(q, HV_BAD_INPUT, NULL, "the query names no VM");
+	start.xml = q->head->xml;
+	start.starts = true;
+	return query_can_run(q, &start, reply);
+}
+
 enum hv_rc query_carry(struct query *q, const Hv__CanRunQuery *request, Hv__CanRunAnswer *reply)
 {
 	enum hv_rc rc;
@@ -370,7 +381,7 @@ enum hv_rc query_move_check(struct query *q, const Hv__MoveCheckQuery *request,
 		return query_fail(q, HV_OBSTACLE, NULL, "%s", why);
 	for (size_t i = 0; needs->carry && i < needs->carry->n_files; i++)
 		reply->disk_bytes += needs->carry->files[i]->allocated;
-	needs->dry_run = true;
+	needs->dry_run = needs->opens = true;
 	target_ask(needs, request->nodes, request->n_nodes, NULL, reply);
 	return HV_OK;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Finds a domain by name, for `vm adopt`. */
+/* Finds a domain for `vm adopt`, and for the dry run of `vm add`. */
 #include "hypervisor/compat/named_devices.h"
 #include "hypervisor/definition/filtered_nic.h"
 #include "hypervisor/migration/channels.h"
@@ -8,12 +8,19 @@
 
 #include <libvirt/virterror.h>
 
+static virDomainPtr look_up(virConnectPtr v, const Hv__DomainQuery *request)
+{
+	return *request->uuid ? virDomainLookupByUUIDString(v, request->uuid)
+			      : virDomainLookupByName(v, request->name);
+}
+
 enum hv_rc query_find_domain(struct query *q, const Hv__DomainQuery *request,
 			     Hv__DomainFound *reply)
 {
 	virConnectPtr v = query_libvirt(q);
-	_cleanup_domain_ virDomainPtr domain = v ? virDomainLookupByName(v, request->name) : NULL;
+	_cleanup_domain_ virDomainPtr domain = v ? look_up(v, request) : NULL;
 	_cleanup_free_ char *xml = NULL;
+	int state;
 
 	if (!v)
 		return HV_HYPERVISOR_DOWN;
@@ -29,6 +36,8 @@ enum hv_rc query_find_domain(struct query *q, const Hv__DomainQuery *request,
 	if (!reply->xml)
 		reply->xml = steal_ptr(xml);
 	reply->running = virDomainIsActive(domain) == 1;
+	reply->paused =
+	    virDomainGetState(domain, &state, NULL, 0) == 0 && state == VIR_DOMAIN_PAUSED;
 	reply->managed_save = virDomainHasManagedSaveImage(domain, 0) != 0;
 	reply->snapshots = virDomainSnapshotNum(domain, 0) != 0;
 	return HV_OK;

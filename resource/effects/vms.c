@@ -49,14 +49,26 @@ static const char *why_not_live(const struct vm *was, const struct vm *is)
 	return is->devices ? "a device cannot be migrated live" : "live_migration is off";
 }
 
+/* Why the VM does not start on the first host that is tried; NULL: it does. The caller frees. */
+static char *first_failure(const struct comparison *cmp, const struct vm *is)
+{
+	const hv_node_id node = trial_work_on(&cmp->trial->with, is->uuid).failed_on;
+	const char *why = node ? rehearsal_start_obstacle(&cmp->trial->with.r, is, node) : NULL;
+
+	return why ? hv_xasprintf("its start fails on %s, where %s", node_name(cmp->after, node),
+				  why)
+		   : NULL;
+}
+
 static void compare_running(struct comparison *cmp, const struct vm *was, const struct vm *is)
 {
 	const char *host = node_name(cmp->after, is->node);
 	_cleanup_free_ char *stuck = why_stuck(cmp->after, is);
 	_cleanup_free_ char *stuck_before = stuck ? why_stuck(cmp->before, was) : NULL;
+	_cleanup_free_ char *failure = first_failure(cmp, is);
 
 	if (fresh_boots(&cmp->trial->with, is) > fresh_boots(&cmp->trial->without, was))
-		add(cmp, EFFECT_VM_RESTARTS, is, host, why_not_live(was, is));
+		add(cmp, EFFECT_VM_RESTARTS, is, host, failure ? failure : why_not_live(was, is));
 	else if (is->node != was->node)
 		add(cmp, EFFECT_VM_MOVES, is, host, NULL);
 	if (stuck && !stuck_before)
@@ -76,13 +88,16 @@ static bool is_started_by_command(const struct trial *t, const struct vm *vm)
 static void compare_vm(struct comparison *cmp, const struct vm *was, const struct vm *is)
 {
 	bool ran = was && vm_is_up(was), wanted = was && was->intent == INTENT_STARTED;
+	_cleanup_free_ char *failure = first_failure(cmp, is);
 
 	if (ran && vm_is_up(is))
 		compare_running(cmp, was, is);
 	else if (ran)
 		add_down(cmp, EFFECT_VM_STOPS, is);
+	else if (trial_adopts(cmp->trial, is))
+		add(cmp, EFFECT_VM_ADOPTED, is, node_name(cmp->after, is->node), NULL);
 	else if (vm_is_up(is))
-		add(cmp, EFFECT_VM_STARTS, is, node_name(cmp->after, is->node), NULL);
+		add(cmp, EFFECT_VM_STARTS, is, node_name(cmp->after, is->node), failure);
 	else if (is->intent == INTENT_STARTED && (!wanted || is_started_by_command(cmp->trial, is)))
 		add_down(cmp, EFFECT_VM_CANNOT_START, is);
 }

@@ -242,15 +242,25 @@ static bool migration_fails(const struct cluster *c, const struct operation *op)
 					     !node_reachable(cluster_node(c, op->target)));
 }
 
+const char *rehearsal_start_obstacle(const struct rehearsal *r, const struct vm *vm,
+				     hv_node_id node)
+{
+	return r->findings && vm
+		   ? move_obstacles_find(r->findings->starts, vm->name, node_name(r->c, node))
+		   : NULL;
+}
+
 /* Malloc'ed, and fit for an event; NULL: none. */
 static char *obstacle_of(const struct rehearsal *r, const struct operation *op)
 {
-	const char *known = op->kind == OP_VM_MIGRATE
-				? move_obstacles_find(r->obstacles, cluster_vm(r->c, op->vm)->name,
-						      node_name(r->c, op->target))
-				: NULL;
+	const char *known = NULL;
 	char *text = NULL;
 
+	if (op->kind == OP_VM_MIGRATE)
+		known = move_obstacles_find(r->obstacles, cluster_vm(r->c, op->vm)->name,
+					    node_name(r->c, op->target));
+	if (op->kind == OP_VM_START)
+		known = rehearsal_start_obstacle(r, cluster_vm(r->c, op->vm), op->node);
 	text_set_optional(&text, known ? known : "");
 	if (text)
 		hv_text_flatten(text);
@@ -303,6 +313,10 @@ static void answer(struct rehearsal *r, const struct job *job)
 		res.text = (char *)"at the latest try the guest changed its memory too fast for "
 				   "its max_pause_ms";
 		res.observed = HV__OBSERVED__OBSERVED_RUNNING;
+	} else if (obstacle && op->kind == OP_VM_START) {
+		res.rc = HV_FAILED;
+		res.text = obstacle;
+		res.observed = HV__OBSERVED__OBSERVED_ABSENT;
 	} else if (obstacle || migration_fails(r->c, op)) {
 		res.rc = obstacle ? HV_OBSTACLE : HV_FAILED;
 		res.text = obstacle ? obstacle : res.text;
@@ -323,6 +337,8 @@ static void answer(struct rehearsal *r, const struct job *job)
 	ev.op_result = &res;
 	if (r->on_done && res.rc == HV_OK)
 		r->on_done(r->arg, op);
+	if (r->on_failed && res.rc != HV_OK)
+		r->on_failed(r->arg, op);
 	snprintf(started, sizeof(started), "%s", op->kind == OP_VM_START ? op->vm : "");
 	rehearsal_step(r, ev);
 	if (res.rc != HV_OK)
@@ -331,7 +347,37 @@ static void answer(struct rehearsal *r, const struct job *job)
 		answer_agent(r, cluster_vm(r->c, started));
 }
 
-/* A new VM runs on no host. False: there is no host to say so. */
+const Hv__FoundGuest *rehearsal_guest_of(const struct rehearsal *r, const struct vm *vm)
+{
+	for (size_t i = 0; r->findings && i < r->findings->n_guests; i++)
+		if (strcmp(r->findings->guests[i]->uuid, vm->uuid) == 0)
+			return r->findings->guests[i];
+	return NULL;
+}
+
+/* False: no host is known to run the new VM. */
+static bool report_guest(struct rehearsal *r, const struct vm *vm)
+{
+	const Hv__FoundGuest *guest = rehearsal_guest_of(r, vm);
+	const struct node *n = guest ? cluster_node_by_name(r->c, guest->node) : NULL;
+	Hv__VmObserved observed = HV__VM_OBSERVED__INIT;
+	Hv__DomainSeen seen = HV__DOMAIN_SEEN__INIT;
+	Hv__Event ev = HV__EVENT__INIT;
+
+	if (!n || !node_reachable(n))
+		return false;
+	seen.uuid = guest->uuid;
+	seen.observed =
+	    guest->paused ? HV__OBSERVED__OBSERVED_PAUSED : HV__OBSERVED__OBSERVED_RUNNING;
+	observed.node = ev.proposer = n->id;
+	observed.domain = &seen;
+	ev.body_case = HV__EVENT__BODY_VM_OBSERVED;
+	ev.vm_observed = &observed;
+	rehearsal_step(r, ev);
+	return true;
+}
+
+/* A new VM runs on no host, unless one has found it. False: there is no host to say so. */
 static bool answer_search(struct rehearsal *r)
 {
 	for (size_t i = 0; i < r->c->sought.count; i++) {
@@ -340,6 +386,8 @@ static bool answer_search(struct rehearsal *r)
 		Hv__Event ev = HV__EVENT__INIT;
 		char *uuid = vm->uuid;
 
+		if (!vm->removing && report_guest(r, vm))
+			return true;
 		for (size_t k = 0; k < vm->n_sought && !absent.node; k++)
 			if (node_reachable(cluster_node(r->c, vm->sought[k])))
 				absent.node = vm->sought[k];

@@ -22,6 +22,7 @@ struct rehearsal {
 	struct set jobs;	/* operations that are still to be answered, by time */
 	struct set busy; /* uuids of too busy guests: a command makes the brain forget that */
 	const Hv__MoveObstacles *obstacles; /* these migrations fail; may be NULL */
+	const Hv__HostFindings *findings;   /* starts that fail, and guests that run; may be NULL */
 	const hv_node_id *dead_bmcs;	    /* of these hosts */
 	size_t n_dead_bmcs;
 	const char *dark_zone; /* none of its fence devices answers; may be NULL */
@@ -32,8 +33,9 @@ struct rehearsal {
 	bool in_waves, untimed;
 	bool completes_tasks; /* their steps get the answers of step_result.h */
 	bool gathers;	      /* events have no consequences before rehearsal_tick() */
-	/* Called before each answer; may be NULL. */
+	/* Called before each success, and before each failure; may be NULL. */
 	void (*on_done)(void *arg, const struct operation *op);
+	void (*on_failed)(void *arg, const struct operation *op);
 	void *arg;
 };
 
@@ -50,6 +52,10 @@ void rehearsal_tick(struct rehearsal *r);
 void rehearsal_forget_disks(struct rehearsal *r, const char *uuid);
 /* The host reports units of a device that was added to the copy. */
 void rehearsal_add_units(struct rehearsal *r, const char *host, const char *device, uint32_t units);
+/* By `findings`: the VM's guest, if it runs already; why its start fails on that host. Else NULL. */
+const Hv__FoundGuest *rehearsal_guest_of(const struct rehearsal *r, const struct vm *vm);
+const char *rehearsal_start_obstacle(const struct rehearsal *r, const struct vm *vm,
+				     hv_node_id node);
 /* Goes on until nothing is under way. */
 void rehearsal_finish(struct rehearsal *r);
 /* Returns the copy, which the caller frees. */

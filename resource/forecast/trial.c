@@ -7,6 +7,7 @@
 #include "resource/controller/balance_step.h"
 #include "resource/forecast/balance_plan.h"
 #include "resource/forecast/outcome.h"
+#include "resource/placement/rule.h"
 
 #define OBSTACLES_MAX 50 /* so many fit into an answer */
 
@@ -25,22 +26,34 @@ struct trial_work trial_work_on(const struct trial_copy *copy, const char *uuid)
 	return found ? *found : key;
 }
 
-static void on_done(void *arg, const struct operation *op)
+bool trial_adopts(const struct trial *t, const struct vm *vm)
 {
-	bool boots = op->kind == OP_VM_START || op->kind == OP_VM_RESET || op->kind == OP_VM_REBOOT;
-	struct trial_copy *copy = arg;
-	struct trial_work key, *work;
+	return vm_is_up(vm) && !cluster_vm(t->without.r.c, vm->uuid) &&
+	       rehearsal_guest_of(&t->with.r, vm) && !trial_work_on(&t->with, vm->uuid).boots;
+}
 
-	if (!boots && op->kind != OP_VM_SAVE)
-		return;
-	key = trial_work_on(copy, op->vm);
-	work = set_find(&copy->work, &key);
-	if (!work) {
-		work = hv_xmemdup(&key, sizeof(key));
-		set_add(&copy->work, work);
-	}
-	work->boots += boots;
-	work->saves += !boots;
+static struct trial_work *work_of(struct trial_copy *copy, const char *uuid)
+{
+	const struct trial_work key = trial_work_on(copy, uuid);
+	struct trial_work *work = set_find(&copy->work, &key);
+
+	if (!work)
+		set_add(&copy->work, work = hv_xmemdup(&key, sizeof(key)));
+	return work;
+}
+
+static void on_done(void *copy, const struct operation *op)
+{
+	if (op->kind == OP_VM_START || op->kind == OP_VM_RESET || op->kind == OP_VM_REBOOT)
+		work_of(copy, op->vm)->boots++;
+	else if (op->kind == OP_VM_SAVE)
+		work_of(copy, op->vm)->saves++;
+}
+
+static void on_failed(void *copy, const struct operation *op)
+{
+	if (op->kind == OP_VM_START && !work_of(copy, op->vm)->failed_on)
+		work_of(copy, op->vm)->failed_on = op->node;
 }
 
 static void open_copy(const struct trial *t, struct trial_copy *copy)
@@ -48,13 +61,15 @@ static void open_copy(const struct trial *t, struct trial_copy *copy)
 	rehearsal_open(&copy->r, t->state, t->now_us);
 	set_init(&copy->work, work_cmp);
 	copy->r.on_done = on_done;
+	copy->r.on_failed = on_failed;
 	copy->r.arg = copy;
+	copy->r.findings = t->findings;
 }
 
 void trial_begin(struct trial *t, const struct image *state, uint64_t now_us,
-		 const Hv__MoveObstacles *obstacles)
+		 const Hv__MoveObstacles *obstacles, const Hv__HostFindings *findings)
 {
-	*t = (struct trial){.state = state, .now_us = now_us};
+	*t = (struct trial){.state = state, .findings = findings, .now_us = now_us};
 	open_copy(t, &t->with);
 	t->with.r.obstacles = obstacles;
 }

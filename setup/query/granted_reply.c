@@ -122,6 +122,8 @@ static const struct sieve_row rows[] = {
 	ROW(revert_needs, "defined,saved,obstacles,~refusal", NULL),
 	ROW(revert_size, "*", NULL),
 	ROW(revert_obstacle, "node,~text", NULL),
+	ROW(can_run_answer, "obstacles", NULL),
+	ROW(obstacle, "kind,~text", NULL),
 	ROW(image_list, "images,storages", NULL),
 	ROW(stored_image, "id,storage,name,kind,path,size_bytes,modified_wall_ms", of_image),
 	ROW(image_storage, "name,is_default,error,local", of_image_storage),

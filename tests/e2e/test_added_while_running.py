@@ -47,6 +47,31 @@ def test_one_that_libvirt_defines_is_taken_over_too(lab, cluster):
     assert lab.exec("host2", "virsh", "start", "shop", check=False).returncode != 0
 
 
+def test_a_dry_run_finds_it_where_it_runs(lab, cluster):
+    def effects(*words):
+        return {it["kind"]: it["text"] for it in cluster.json("vm", *words, "--dry-run")["effects"]}
+
+    [path] = lab.mkguest("shop", tiny=True)
+    file = lab.shared / "shop.xml"
+    nic = "<interface type='bridge'><mac address='52:54:00:09:00:02'/><source bridge='br0'/><model type='virtio'/></interface>"
+    file.write_text(file.read_text().replace("</devices>", nic + "</devices>"))
+    for host in lab.hosts:
+        lab.exec(host, "ip", "link", "add", "br0", "up", "type", "bridge")
+    cluster.run("firewall", "add", "web", "--tag", "web", "--allow", "tcp/80")
+    assert effects("add", path, "--tag", "web").keys() == {"vm-starts"}
+
+    lab.exec("host3", "virsh", "create", path)
+    adopted = {"vm-adopted": "VM shop is adopted on host3, where it runs already"}
+    closed = {"port-closes": "VM shop becomes closed: all traffic but tcp/80 from everybody"}
+    for words in ("add", path), ("add", path, "--stopped"), ("adopt", "shop"):
+        assert effects(*words) == adopted
+        assert effects(*words, "--tag", "web") == adopted | closed
+    lab.exec("host3", "virsh", "suspend", "shop")
+    assert effects("add", path) == adopted
+    cluster.run("vm", "add", path)
+    wait_until(lambda: cluster.vms()["shop"]["node"] == "host3", PATIENCE, "shop is found")
+
+
 def test_a_libvirtd_that_hangs_is_waited_for(lab, cluster, shop):
     """The new VM is not started meanwhile; another one is, when that is asked for."""
     add_guests(lab, cluster, names(1), on="host1")

@@ -82,6 +82,42 @@ def test_hosts_that_cannot_start_a_vm(lab):
     assert cluster.vms()["db"]["state"] == "blocked", "host3's file of the same name is not its disk"
 
 
+def effects(cluster, *words):
+    return {it["kind"]: it["text"] for it in cluster.json(*words, "--dry-run")["effects"]}
+
+
+def assert_cannot_move(cluster, name, cause):
+    for words in ("vm", "migrate", name, "host2"), ("host", "drain", "host1"):
+        tried = cluster.run(*words, "--dry-run", check=False)
+        assert tried.returncode and cause in " ".join(tried.stdout.split()), tried.stdout + tried.stderr
+
+
+@pytest.mark.hosts(2)
+@pytest.mark.parametrize("damage", ["chmod 0 db.qcow2", "dd if=/dev/zero of=db.qcow2 bs=512 count=1 conv=notrunc"], ids=["mode", "header"])
+def test_a_dry_run_looks_at_the_disks_afresh(lab, cluster, damage):
+    def on_disk(script):
+        lab.exec("host1", "sh", "-ec", f"cd /srv/vms; {script}")
+
+    cause = "file /srv/vms/db.qcow2 "
+    on_disk("qemu-img create -f qcow2 db.qcow2 1M; cp db.qcow2 sound")
+    add(lab, cluster, "db", DISK.format("qcow2", "/srv/vms/db.qcow2"))
+    assert effects(cluster, "vm", "restart", "db").keys() == {"vm-restarts"}
+    on_disk(damage)
+    assert cause in effects(cluster, "vm", "restart", "db")["vm-stops"]
+    assert_cannot_move(cluster, "db", cause)
+    cluster.run("vm", "stop", "db", "--force", "--wait")
+    assert cause in effects(cluster, "vm", "start", "db")["vm-cannot-start"]
+
+    # Now the hosts' verdicts know it, and the real command tries a host all the same.
+    wait_until(lambda: cluster.run("vm", "explain", "db").stdout.count(cause) >= 2, PATIENCE, "both verdicts")
+    assert cause in effects(cluster, "vm", "start", "db")["vm-cannot-start"]
+    assert cluster.run("vm", "start", "db", "--wait", check=False).returncode
+    cluster.run("vm", "remove", "db", "--stop", "--wait")
+    assert cause in effects(cluster, "vm", "add", "/srv/vms/db.xml")["vm-cannot-start"]
+    on_disk("cp sound db.qcow2; chmod 644 db.qcow2")
+    assert effects(cluster, "vm", "add", "/srv/vms/db.xml").keys() == {"vm-starts"}
+
+
 def test_a_network_without_its_bridge(lab, cluster):
     networks = {"lan": "<forward mode='bridge'/><bridge name='br7'/>", "tap": "<forward mode='vepa'><interface dev='eth7'/></forward>"}
     for name, uplink in networks.items():

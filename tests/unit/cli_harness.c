@@ -126,6 +126,7 @@ static bool is_check_of_files(const Hv__ControlRequest *request)
 	return request->body_case == HV__CONTROL_REQUEST__BODY_QUERY &&
 	       (request->query->kind == HV_QUERY_ADD_CHECK ||
 		is_check_of_definition(request->query) ||
+		request->query->kind == HV_QUERY_CAN_START ||
 		request->query->kind == HV_QUERY_START_CHECK);
 }
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Trials: their obstacles, and the effects on running VMs, protection, backups, rules and roles. */
+#include "proto/move_obstacles.h"
 #include "resource/state/rights.h"
 #include "tests/unit/firewall_world.h"
 #include "tests/unit/trial_world.h"
@@ -278,4 +279,31 @@ Test(effects, below_the_gate_no_event_is_added)
 	running_vm(w, "shop", 2);
 	stop_with_consequences();
 	cr_expect(!journal_has(w, "vm shop", "", "side effect"));
+}
+
+static const char *try_start_that_fails_on(const char *const *hosts)
+{
+	_cleanup_message_ Hv__HostFindings *found = MESSAGE_NEW(host_findings);
+	Hv__VmStart start = HV__VM_START__INIT;
+	const char *lines;
+
+	found->starts = MESSAGE_NEW(move_obstacles);
+	for (; *hosts; hosts++)
+		move_obstacles_add(found->starts, "db", *hosts, "its disk is shut");
+	start.name = "db";
+	start.node = "host3";
+	findings = found;
+	lines = TRIED(VM_START, &start);
+	findings = NULL;
+	return lines;
+}
+
+Test(effects, a_start_fails_where_a_host_has_found_an_obstacle)
+{
+	vm_add(w, "db", 64, 0, false);
+	cr_expect_str_eq(try_start_that_fails_on((const char *[]){"host1", NULL}),
+			 "VM db starts on host3\n");
+	expect_line(try_start_that_fails_on((const char *[]){"host3", NULL}),
+		    ": its start fails on host3, where its disk is shut\n");
+	expect_line(try_start_that_fails_on((const char *[]){"", NULL}), "! VM db cannot start: ");
 }

@@ -9,7 +9,8 @@
 #include "resource/effects/comparison.h"
 #include "tests/unit/brain_world.h"
 
-static Hv__TryResponse *tried; /* the latest answer, not worded */
+static Hv__TryResponse *tried;	   /* the latest answer, not worded */
+static Hv__HostFindings *findings; /* for the next trials; may be NULL */
 
 /* The commands are taken as prepared. */
 static inline Hv__TryResponse *try_all(const Hv__Command *commands, size_t count, uint32_t topics)
@@ -20,6 +21,7 @@ static inline Hv__TryResponse *try_all(const Hv__Command *commands, size_t count
 	q->proposer = 1;
 	q->topics = topics;
 	q->with_survive = true;
+	q->findings = findings ? message_copy(&findings->base) : NULL;
 	for (size_t i = 0; i < count; i++) {
 		Hv__TrialCommand *item = MESSAGE_NEW(trial_command);
 
