@@ -477,6 +477,19 @@ static char *lack_cpu(virConnectPtr v, struct need *n, const struct machine *m)
 	return virGetLastErrorDomain() == VIR_FROM_CPU ? hv_xstrdup(conn_error()) : NULL;
 }
 
+/* After libvirt has failed to ask the emulator for its capabilities. A lack of memory or processes may pass. */
+static bool emulator_is_at_fault(const char *emulator)
+{
+	const virError *e = virGetLastError();
+
+	if (!emulator || !e || e->domain != VIR_FROM_QEMU)
+		return false;
+	if (e->code == VIR_ERR_SYSTEM_ERROR) /* ENOENT also for a program that is no QEMU */
+		return e->int1 == ENOENT || e->int1 == EACCES || e->int1 == EISDIR ||
+		       e->int1 == ENOTDIR || e->int1 == ELOOP;
+	return e->code == VIR_ERR_INTERNAL_ERROR && e->message && strstr(e->message, emulator);
+}
+
 static char *lack_capability(virConnectPtr v, enum need_kind kind, const struct machine *m)
 {
 	_cleanup_free_ char *xml =
@@ -485,6 +498,11 @@ static char *lack_capability(virConnectPtr v, enum need_kind kind, const struct 
 
 	if (kind == NEED_MACHINE && !xml && virGetLastErrorCode() == VIR_ERR_INVALID_ARG)
 		return hv_xstrdup(conn_error());
+	/* libvirt's own words may differ at each try, and each new verdict is an entry of the log. */
+	if (kind == NEED_MACHINE && !xml && emulator_is_at_fault(m->emulator))
+		return hv_xasprintf("emulator %s does not work ('virsh domcapabilities "
+				    "--emulatorbin FILE' says why)",
+				    m->emulator);
 	if (caps && !xpath_node(caps, "//os/enum[@name='firmware']/value[.='efi']"))
 		return hv_xstrdup("no UEFI firmware is installed (package ovmf)");
 	return NULL;

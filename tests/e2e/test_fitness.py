@@ -93,6 +93,36 @@ def assert_cannot_move(cluster, name, cause):
 
 
 @pytest.mark.hosts(2)
+def test_a_broken_emulator(lab, cluster):
+    """/var is each host's own."""
+    def install(host, script):
+        lab.exec(host, "sh", "-ec", f"rm -f /var/qemu; {script}")
+
+    works = "ln -s /usr/bin/qemu-system-x86_64 /var/qemu"
+    broken = "emulator /var/qemu does not work"
+    for host in lab.hosts:
+        install(host, works)
+    [path] = lab.mkguest("web", tiny=True)
+    file = lab.shared / "web.xml"
+    file.write_text(file.read_text().replace("/usr/bin/qemu-system-x86_64", "/var/qemu"))
+    cluster.run("vm", "add", path, "--stopped")
+    cluster.run("vm", "start", "web", "host1", "--wait")
+    wait_protection(cluster, "web", "protected")
+    for script in "true", "touch /var/qemu", "ln -s /bin/true /var/qemu", "ln -s /bin/false /var/qemu":
+        install("host2", script)
+        assert_cannot_move(cluster, "web", broken)
+    wait_protection(cluster, "web", "unprotected", broken)
+
+    cluster.run("vm", "stop", "web", "--force", "--wait")
+    said = effects(cluster, "vm", "start", "web", "host2")["vm-starts"]
+    assert said.startswith(f"VM web starts on host1: its start fails on host2, where {broken}")
+    cluster.run("vm", "start", "web", "host2")
+    assert cluster.wait_running(["web"])["web"]["node"] == "host1"
+    install("host2", works)
+    wait_protection(cluster, "web", "protected")
+
+
+@pytest.mark.hosts(2)
 @pytest.mark.parametrize("damage", ["chmod 0 db.qcow2", "dd if=/dev/zero of=db.qcow2 bs=512 count=1 conv=notrunc"], ids=["mode", "header"])
 def test_a_dry_run_looks_at_the_disks_afresh(lab, cluster, damage):
     def on_disk(script):
