@@ -37,6 +37,7 @@
 #include "hypervisor/memory/steering.h"
 #include "hypervisor/migration/carry.h"
 #include "hypervisor/migration/migrate.h"
+#include "hypervisor/migration/replaced_disk.h"
 #include "hypervisor/migration/via_copy.h"
 #include "hypervisor/network/dhcp.h"
 #include "hypervisor/network/networks.h"
@@ -173,6 +174,7 @@ static void on_symptoms_timer(void *data)
 	qb_loop_timer_handle t;
 
 	symptoms_look(&h->symptoms, !h->told || h->told_ok, mono_ms());
+	replaced_disk_watch(fitness_watch_table(h->fitness), mono_ms());
 	filter_survey_check();
 	storage_raise_read_only(h->storage, fitness_watch_table(h->fitness));
 	qb_loop_timer_add(h->loop, QB_LOOP_LOW, SYMPTOMS_EVERY_MS * 1000000ULL, h,

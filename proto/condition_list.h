@@ -32,6 +32,9 @@
 #define OOM_KILLED_CODE "oom-killed"
 #define EMULATED_CODE "emulated"
 
+/* Commands that would stop a VM look for this one (clusterd/requests/originals.h). */
+#define DISK_REPLACED_CODE "disk-replaced"
+
 /* The brain moves VMs away from a host with this one. */
 #define BAD_LINK_CODE "bad-link"
 /* The brain does not fence the peer of a host with this one unasked. */
@@ -222,6 +225,9 @@
 	X(IO_FAILING, IO_FAILING_CODE, error, guests, \
 	  "a VM gets I/O errors from its disk", \
 	  "repair the disk's file or storage, then check the guest's file systems") \
+	X(DISK_REPLACED, DISK_REPLACED_CODE, error, vms, \
+	  "a running VM's disk file was replaced, so its next start would lose what the guest has written since", \
+	  "do not stop the VM before 'hvcluster disk move VM DISK STORAGE' has saved the guest's data") \
 	X(OOM_KILLED, OOM_KILLED_CODE, warning, guests, \
 	  "a VM's QEMU was killed while the host was out of memory", \
 	  "look for the OOM killer in 'journalctl -k' there, and move VMs away or stop what takes the memory") \

@@ -8,10 +8,12 @@
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/originals.h"
+#include "proto/condition_list.h"
 #include "proto/effect_list.h"
 #include "proto/message.h"
 #include "proto/phrases.h"
 #include "proto/vmfiles.pb-c.h"
+#include "resource/controller/alerts/node_condition.h"
 #include "resource/placement/rule.h"
 #include "resource/placement/storage.h"
 #include "resource/state/level.h"
@@ -114,13 +116,42 @@ char *originals_out_of_reach(const struct cluster *c, const struct vm *vm)
 	return NULL;
 }
 
+static bool has_replaced_disk(const struct cluster *c, const struct vm *vm)
+{
+	const struct node *own = vm && vm_is_up(vm) ? cluster_node(c, vm->node) : NULL;
+
+	for (size_t i = 0; own && i < own->n_conditions; i++) {
+		const Hv__Condition it = node_condition_at(own, i);
+
+		if (strcmp(it.code, DISK_REPLACED_CODE) == 0)
+			return texts_have(it.vms, it.n_vms, vm->name);
+	}
+	return false;
+}
+
+static enum hv_rc refuse_if_replaced(const struct cluster *c, const struct vm *vm,
+				     struct command_plan *plan)
+{
+	if (!has_replaced_disk(c, vm))
+		return HV_OK;
+	command_plan_text(plan,
+			  "a disk file of VM " SUBJECT " was replaced while it ran, so only the "
+			  "running VM has what the guest has written since",
+			  vm->name);
+	command_plan_hint(plan,
+			  CMD("hvcluster disk move %s all STORAGE --wait")
+			      OR_ELSE CMD("hvcluster vm stop %s --force") ", to give that up",
+			  vm->name, vm->name);
+	return HV_REFUSED;
+}
+
 enum hv_rc originals_refuse_stop(const struct cluster *c, const struct vm *vm,
 				 struct command_plan *plan)
 {
 	_cleanup_free_ char *why = originals_out_of_reach(c, vm);
 
 	if (!why)
-		return HV_OK;
+		return refuse_if_replaced(c, vm, plan);
 	command_plan_text(plan,
 			  "no host can read the original of VM " SUBJECT
 			  ", so the running VM may have the last copy of its disk (%s)",

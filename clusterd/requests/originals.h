@@ -18,7 +18,7 @@ enum hv_rc originals_refuse(const struct vm *vm, const char *disk, struct comman
 enum hv_rc originals_refuse_edit(const struct vm *vm, const char *xml, struct command_plan *plan);
 /* Why no host can read an original of this running VM, malloc'ed; or NULL. `vm` may be NULL. */
 char *originals_out_of_reach(const struct cluster *c, const struct vm *vm);
-/* Refuses to end the QEMU of such a VM, which may have the last copy. */
+/* Refuses to end the QEMU of such a VM, which may have the last copy. So has one whose disk file was replaced. */
 enum hv_rc originals_refuse_stop(const struct cluster *c, const struct vm *vm,
 				 struct command_plan *plan);
 /* The same for a command that would stop such a VM as a side effect, as through a rule. */

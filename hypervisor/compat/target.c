@@ -15,6 +15,7 @@
 #include "hypervisor/definition/domain_xml.h"
 #include "hypervisor/definition/originals.h"
 #include "hypervisor/migration/carry.h"
+#include "hypervisor/migration/replaced_disk.h"
 #include "hypervisor/network/networks.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/running/firmware_watch.h"
@@ -346,6 +347,15 @@ enum hv_rc query_carry(struct query *q, const Hv__CanRunQuery *request, Hv__CanR
 	return HV_OK;
 }
 
+/* Of the running guest's disks; malloc'ed, or NULL. */
+static char *obstacle_of_disks(const struct query *q)
+{
+	char *why = originals_migration_obstacle(q->head->xml, strlen(q->head->xml), NULL);
+	_cleanup_free_ char *xml = why ? NULL : live_xml(q->domain, 0);
+
+	return why ? why : replaced_disk_obstacle(q->head->uuid, xml);
+}
+
 enum hv_rc query_move_check(struct query *q, const Hv__MoveCheckQuery *request,
 			    Hv__MoveCheckAnswer *reply)
 {
@@ -366,8 +376,7 @@ enum hv_rc query_move_check(struct query *q, const Hv__MoveCheckQuery *request,
 		return query_fail(q, HV_OBSTACLE, NULL,
 				  "libvirt does not migrate a guest that is paused by an I/O "
 				  "error: repair its storage, or make room there");
-	why = restarts ? NULL
-		       : originals_migration_obstacle(q->head->xml, strlen(q->head->xml), NULL);
+	why = restarts ? NULL : obstacle_of_disks(q);
 	if (why)
 		return query_fail(q, HV_OBSTACLE, NULL, "%s", why);
 	needs = needs_of(restarts ? NULL : q->domain, q->head->xml,

@@ -14,10 +14,13 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #define CMDLINE_MAX 131072 /* a domain with hundreds of devices; the UUID comes early */
+#define STATUS_MAX (4 << 20)
 
 /* "guest=NAME,debug-threads=on" or plain "NAME". */
 static void take_name(const char *arg, char name[HV_NAME_MAX + 1])
@@ -245,6 +248,73 @@ bool qemu_proc_is_paused(const char *name)
 		return false;
 	snprintf(path, sizeof(path), QEMU_PID_FOLDER "%s.xml", name);
 	return file_peek(path, head, sizeof(head)) > 0 && strstr(head, "<domstatus state='paused'");
+}
+
+uint64_t qemu_proc_status_stamp(const char *name)
+{
+	_cleanup_free_ char *path = hv_xasprintf(QEMU_PID_FOLDER "%s.xml", name);
+	struct stat st;
+
+	if (stat(path, &st) != 0)
+		return 0;
+	return (uint64_t)st.st_mtim.tv_sec * 1000000000 + (uint64_t)st.st_mtim.tv_nsec + st.st_ino;
+}
+
+char *qemu_proc_status_xml(const char *name)
+{
+	_cleanup_free_ char *path = hv_xasprintf(QEMU_PID_FOLDER "%s.xml", name);
+	_cleanup_free_ char *status = malloc(STATUS_MAX);
+	const char *begin, *end;
+
+	if (!status || file_peek(path, status, STATUS_MAX) <= 0)
+		return NULL;
+	begin = strstr(status, "<domain ");
+	end = begin ? strstr(begin, "</domstatus>") : NULL;
+	return end ? hv_xstrndup(begin, (size_t)(end - begin)) : NULL;
+}
+
+static bool identify(int folder, const char *link, struct file_identity *ret)
+{
+	struct statx st;
+
+	if (statx(folder, link, AT_STATX_DONT_SYNC, STATX_INO, &st) != 0)
+		return false;
+	*ret = (struct file_identity){makedev(st.stx_dev_major, st.stx_dev_minor), st.stx_ino};
+	return true;
+}
+
+int qemu_proc_descriptor(pid_t pid, struct file_identity file, bool *ret_shares_device)
+{
+	_cleanup_free_ char *folder = hv_xasprintf("/proc/%d/fd", (int)pid);
+	DIR *dir = opendir(folder);
+	int64_t found = -1;
+	int error = 0;
+
+	if (!dir)
+		return -1;
+	for (const struct dirent *e; found < 0 && (e = readdir(dir));) {
+		struct file_identity held;
+
+		if (!identify(dirfd(dir), e->d_name, &held))
+			error = errno == ENOENT ? error : errno;
+		else if (held.device == file.device && held.inode == file.inode)
+			hv_parse_number(e->d_name, 0, INT32_MAX, &found);
+		else if (held.device == file.device && ret_shares_device)
+			*ret_shares_device = true;
+	}
+	closedir(dir);
+	errno = error;
+	return (int)found;
+}
+
+bool qemu_proc_has_as(pid_t pid, int descriptor, struct file_identity file)
+{
+	struct file_identity held;
+	char link[64];
+
+	snprintf(link, sizeof(link), "/proc/%d/fd/%d", (int)pid, descriptor);
+	return identify(AT_FDCWD, link, &held) && held.device == file.device &&
+	       held.inode == file.inode;
 }
 
 void qemu_proc_each_dead(void (*fn)(const char *name))

@@ -42,10 +42,27 @@ pid_t qemu_proc_by_pidfile(const char *name);
 pid_t qemu_proc_last_seen(const char *name, const char *uuid);
 /* Quick: does libvirt's status file of that name say that the guest is paused? */
 bool qemu_proc_is_paused(const char *name);
+/* Quick: a number that changes when libvirt writes that file. 0: there is none. */
+uint64_t qemu_proc_status_stamp(const char *name);
+/* The running domain's XML in that file; malloc'ed, or NULL. */
+char *qemu_proc_status_xml(const char *name);
 /* Quick: calls `fn` for each domain that runs by libvirt's files, and whose process has ended. */
 void qemu_proc_each_dead(void (*fn)(const char *name));
 /* Sends SIGKILL if `pid` is still the QEMU of this VM. False: errno says why. */
 bool qemu_proc_kill(pid_t pid, const char *uuid);
+
+/* Open files. The kernel tells their identities without asking their storage, so these do not hang. */
+struct file_identity {
+	dev_t device;
+	ino_t inode;
+};
+/*
+ * The number of the process's descriptor for the file. -1: errno, which is 0 if it has none.
+ * *ret_shares_device (may be NULL) is set if it has another file of that device.
+ */
+int qemu_proc_descriptor(pid_t pid, struct file_identity file, bool *ret_shares_device);
+/* Has it the file as this descriptor, which may be -1? */
+bool qemu_proc_has_as(pid_t pid, int descriptor, struct file_identity file);
 
 /* One QEMU that is held by its pidfd, so that waiting for its end does not cost a look at every process. */
 struct qemu_held {

@@ -21,6 +21,7 @@
  *   vm-files firmware-VERB <FirmwareJob    keeps NVRAM and TPM state (firmware.h)
  *   vm-files move-VERB <DiskMoveJob        works on the files of a move to another storage
  *   vm-files trash-VERB <TrashJob          works on the trash (hypervisor/vm_trash/vm_trash.h)
+ *   vm-files identify PATH...              prints "DEVICE INODE" for each; the inode is 0 unless it is a regular file
  *
  * The exit status is an enum hv_rc. Progress is printed as storage/program.h expects it.
  */
@@ -377,10 +378,24 @@ static const struct {
     {"delete", delete_files},
 };
 
+static int identify(char *const *paths)
+{
+	for (; *paths; paths++) {
+		struct stat st = {0};
+		const bool is_file = stat(*paths, &st) == 0 && S_ISREG(st.st_mode);
+
+		printf("%ju %ju\n", (uintmax_t)st.st_dev, (uintmax_t)(is_file ? st.st_ino : 0));
+		fflush(stdout); /* the next one may hang */
+	}
+	return HV_OK;
+}
+
 int main(int argc, char **argv)
 {
 	const char *verb = argc == 2 ? argv[1] : "";
 
+	if (argc > 2 && strcmp(argv[1], "identify") == 0)
+		return identify(argv + 2);
 	if (strcmp(verb, "plan") == 0)
 		return print_plan();
 	if (strcmp(verb, "need") == 0)

@@ -11,7 +11,6 @@
 #include "hypervisor/vm_files/snapshots.h"
 #include "storage/guest_path.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/syscall.h>
@@ -34,29 +33,6 @@ static bool meets_lock(int fd)
 	}
 	close(fd);
 	return locked;
-}
-
-/* The number of the process's descriptor for the file. -1: errno, which is 0 if it has none. */
-static int find_descriptor(pid_t pid, const struct stat *file)
-{
-	_cleanup_free_ char *folder = hv_xasprintf("/proc/%d/fd", (int)pid);
-	DIR *dir = opendir(folder);
-	int64_t found = -1;
-	int error = 0;
-
-	if (!dir)
-		return -1;
-	for (const struct dirent *e; found < 0 && (e = readdir(dir));) {
-		struct stat st;
-
-		if (fstatat(dirfd(dir), e->d_name, &st, 0) != 0)
-			error = errno == ENOENT ? error : errno;
-		else if (st.st_dev == file->st_dev && st.st_ino == file->st_ino)
-			hv_parse_number(e->d_name, 0, INT32_MAX, &found);
-	}
-	closedir(dir);
-	errno = error;
-	return (int)found;
 }
 
 static int copy_descriptor(pid_t pid, int number)
@@ -83,7 +59,7 @@ static bool is_locked(const char *path, pid_t qemu)
 		return false;
 	if (!qemu || stat(opened, &st) != 0)
 		return true;
-	own = find_descriptor(qemu, &st);
+	own = qemu_proc_descriptor(qemu, (struct file_identity){st.st_dev, st.st_ino}, NULL);
 	return own >= 0 ? meets_lock(copy_descriptor(qemu, own)) : errno == 0;
 }
 

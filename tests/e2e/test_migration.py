@@ -81,13 +81,24 @@ def test_a_guest_goes_there_and_back_with_its_memory(lab, cluster):
 
 @pytest.mark.parametrize("replace", ["cp db.qcow2 new; mv new db.qcow2", "mv db.qcow2 old; cp old db.qcow2"], ids=["deleted", "renamed"])
 def test_a_guest_whose_disk_file_was_replaced_stays_until_the_disk_is_moved(lab, cluster, replace):
+    def wait_protection(verdict):
+        wait_until(lambda: cluster.vms()["db"]["protection"] == verdict, 2 * PATIENCE, f"db is {verdict}")
+
     db = Writer(cluster, "db", "/srv/vms/db.qcow2")
+    wait_protection("protected")
     lab.exec("host1", "sh", "-ec", f"cd /srv/vms; mkdir saved; {replace}")
     db.write()
+    said = cluster.run("vm", "migrate", "db", "host2", "--dry-run", check=False)
+    assert said.returncode and "/srv/vms/db.qcow2 was replaced" in said.stdout
     said = cluster.run("vm", "migrate", "db", "host2", "--wait", check=False)
     assert said.returncode and "/srv/vms/db.qcow2 was replaced" in said.stderr
+    wait_protection("unprotected")
+    assert "db: disk vda, /srv/vms/db.qcow2" in cluster.vms()["db"]["protection_reason"]
+    for command in "stop", "restart":
+        assert "disk move db" in cluster.run("vm", command, "db", check=False).stderr
 
     cluster.run("disk", "move", "db", "vda", "/srv/vms/saved", "--wait")
+    wait_protection("protected")
     cluster.run("vm", "migrate", "db", "host2", "--wait")
     db.disks = [f"/srv/vms/{file.relative_to(lab.shared)}" for file in lab.shared.glob("saved/*/vda.qcow2")]
     assert db.disks and db.check() == "host2"
