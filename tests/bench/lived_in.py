@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A cluster as users have it. Each VM has memory in use, a disk, a NIC, three tags and a project.
 
-There is a project and an entry of the trash for 20 VMs, a firewall group for 10, and a backup job for 50, as far as their limits allow.
+There is a project and an entry of the trash for up to 20 VMs, a firewall group for 10, and a backup job for 50, as far as limits allow.
 """
 
 from __future__ import annotations
 
 import contextlib
 import json
+import math
 import os
 import re
 import shutil
@@ -81,7 +82,7 @@ def add_many(cluster: Cluster, tools: Path, numbers: range) -> None:
 def grow(cluster: Cluster, tools: Path, have: int, count: int) -> None:
     """Adds stopped VMs, and waits until the hosts have judged them. `tools` is a build with hvload."""
     def numbers(each: int, most: int = count) -> range:
-        return range(min(have // each, most), min(count // each, most))
+        return range(min(math.ceil(have / each), most), min(math.ceil(count / each), most))
 
     run_all(cluster, [f"vm create t{i} --memory 32M --disk 4M --stopped --wait" for i in numbers(20, TRASH_MOST)], clients=1)
     run_all(cluster, [f"vm remove t{i} --delete-disks --yes --wait" for i in numbers(20, TRASH_MOST)], clients=1)
