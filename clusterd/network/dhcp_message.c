@@ -1,115 +1,79 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/network/dhcp_message.h"
 
+#include "clusterd/network/lease_index.h"
 #include "proto/message.h"
-#include "resource/state/nic_addresses.h"
 
-/* dnsmasq answers all guests of its network alike, so a project's names need a network without other projects. */
-static bool is_shared_by_projects(const struct cluster *c, const struct kept_cache *kept,
-				  const struct network *net)
+/* A VM whose name is just the label keeps it, unless that would take it from the administrators' VM. */
+static bool yields_to_namesake(const struct cluster *c, const struct kept_cache *kept,
+			       const struct network *net, const struct indexed_lease *l)
 {
-	const char *first = NULL;
+	const struct vm *namesake =
+	    l->is_namesake ? NULL : cluster_vm_by_name(c, l->message->host_name);
+	const struct xpath_values *bridges = namesake && (l->has_project || !namesake->project)
+						 ? kept_cache_bridges(kept, namesake)
+						 : NULL;
 
-	for (size_t i = 0; i < cluster_vm_count(c); i++) {
-		const struct vm *vm = cluster_vm_at(c, i);
-		const struct xpath_values *bridges =
-		    vm->project ? kept_cache_bridges(kept, vm) : NULL;
-
-		if (!bridges || !texts_have(bridges->at, bridges->count, net->bridge))
-			continue;
-		if (first && strcmp(first, vm->project) != 0)
-			return true;
-		first = vm->project;
-	}
-	return false;
+	return bridges && texts_have(bridges->at, bridges->count, net->bridge);
 }
 
-static int by_text(const void *a, const void *b)
+/*
+ * "Web_1" and "web-1" have the same label. It goes to the VM of just that name, or else to the first;
+ * an owner takes none from the administrators' VMs. Returns `count` if none of the rivals gets it.
+ */
+static size_t winner_of(const struct cluster *c, const struct kept_cache *kept,
+			const struct network *net, struct indexed_lease *const *rivals,
+			size_t count, bool admits_projects)
 {
-	return strcmp(a, b);
+	for (size_t i = 0; i < count; i++)
+		admits_projects &= rivals[i]->has_project || rivals[i]->is_namesake;
+	for (size_t i = 0; i < count; i++)
+		if (rivals[i]->bridge && strcmp(rivals[i]->bridge, net->bridge) == 0 &&
+		    (admits_projects || !rivals[i]->has_project) &&
+		    !yields_to_namesake(c, kept, net, rivals[i]))
+			return i;
+	return count;
 }
 
-/* An owner takes no name from the administrators' VMs. */
-static struct name_list labels_of_administrators(const struct cluster *c, const struct network *net)
-{
-	struct name_list labels = {0};
-	const struct given_address *given;
-
-	for (size_t i = 0; (given = given_address_at(c, net->name, i)); i++) {
-		_cleanup_free_ char *label =
-		    given->vm->project ? NULL : host_label_of(given->vm->name);
-
-		if (label && strcmp(label, given->vm->name) != 0)
-			name_list_add(&labels, label);
-	}
-	return labels;
-}
-
-/* "Web_1" and "web-1" have the same label. It goes to the VM of just that name, or else to the first. */
-static char *label_of(const struct cluster *c, const struct kept_cache *kept,
-		      const struct network *net, const struct vm *vm, const struct set *taken)
-{
-	_cleanup_free_ char *label = host_label_of(vm->name);
-	const struct vm *namesake = label ? cluster_vm_by_name(c, label) : NULL;
-	const struct xpath_values *bridges =
-	    namesake && namesake != vm && (vm->project || !namesake->project)
-		? kept_cache_bridges(kept, namesake)
-		: NULL;
-
-	return !label || set_find(taken, label) ||
-		       (bridges && texts_have(bridges->at, bridges->count, net->bridge))
-		   ? NULL
-		   : steal_ptr(label);
-}
-
-static Hv__DhcpLease *lease_of(const struct nic_address *entry)
-{
-	Hv__DhcpLease *lease = MESSAGE_NEW(dhcp_lease);
-
-	lease->mac = hv_xstrdup(entry->mac);
-	for (size_t i = 0; i < ARRAY_SIZE(entry->ip); i++)
-		if (entry->ip[i].family)
-			MESSAGE_APPEND(lease, addresses, hv_xstrdup(ip_text(&entry->ip[i]).text));
-	return lease;
-}
-
+/* The leases stand behind the list of their pointers, and borrow their texts. */
 static void add_leases(const struct cluster *c, const struct kept_cache *kept,
 		       const struct network *net, Hv__DhcpNetwork *to)
 {
-	const bool is_shared = is_shared_by_projects(c, kept, net);
-	_cleanup_name_list_ struct name_list reserved = labels_of_administrators(c, net);
-	struct nic_addresses all;
-	struct set labels;
+	/* dnsmasq answers all guests of its network alike, so a project's names need a network without other projects. */
+	const bool admits_projects = !lease_index_is_shared(kept->leases, net->bridge);
+	struct indexed_lease *const *all = lease_index_of(kept->leases, net->name, &to->n_leases);
+	Hv__DhcpLease *leases;
 
-	set_init(&labels, by_text);
-	for (size_t i = 0; i < cluster_vm_count(c); i++) {
-		const struct vm *vm = cluster_vm_at(c, i);
+	to->leases = hv_xrealloc(NULL, to->n_leases + 1, sizeof(void *) + sizeof(*leases));
+	leases = (Hv__DhcpLease *)(to->leases + to->n_leases);
+	for (size_t first = 0, end = 1; first < to->n_leases; first = end++) {
+		const char *label = all[first]->message->host_name;
+		size_t winner;
 
-		if (!vm->nic_addresses || !strstr(vm->nic_addresses, net->name))
-			continue;
-		nic_addresses_read(vm->nic_addresses, &all);
-		for (const struct nic_address *e = all.at; e < all.at + all.count; e++) {
-			const struct vm_nic *nic = vm_nics_find(kept_cache_nics(kept, vm), e->mac);
-			const bool is_there = nic && strcmp(nic->bridge, net->bridge) == 0;
-			Hv__DhcpLease *lease;
-			char *label;
-
-			/* Also without its NIC: one that a task adds asks before the definition has it. */
-			if (strcmp(e->network, net->name) != 0 ||
-			    !(e->ip[0].family || e->ip[1].family))
-				continue;
-			lease = lease_of(e);
-			MESSAGE_APPEND(to, leases, lease);
-			label = !is_there || (is_shared && vm->project)
-				    ? NULL
-				    : label_of(c, kept, net, vm, &labels);
-			if (label && vm->project && name_list_has(&reserved, label))
-				free(label);
-			else if (label)
-				set_add(&labels, lease->host_name = label);
+		while (end < to->n_leases && strcmp(all[end]->message->host_name, label) == 0)
+			end++;
+		winner = first + winner_of(c, kept, net, all + first, end - first, admits_projects);
+		for (size_t i = first; i < end; i++) {
+			leases[i] = *all[i]->message;
+			if (i != winner)
+				leases[i].host_name = "";
+			to->leases[i] = &leases[i];
 		}
 	}
-	set_done(&labels);
+}
+
+void dhcp_network_freep(Hv__DhcpNetwork **m)
+{
+	if (*m)
+		(*m)->n_leases = 0;
+	message_freep(m);
+}
+
+void dhcp_message_freep(Hv__HvDhcp **m)
+{
+	while (*m && (*m)->n_networks)
+		dhcp_network_freep(&(*m)->networks[--(*m)->n_networks]);
+	message_freep(m);
 }
 
 Hv__DhcpNetwork *dhcp_network_of(const struct cluster *c, const struct kept_cache *kept,

@@ -30,7 +30,7 @@ void dhcp_mirror_send(struct dhcp_mirror *m, const struct cluster *c, struct kep
 {
 	const struct node *n = cluster_node(c, self);
 	const bool serves = has_server(c);
-	_cleanup_message_ Hv__HvDhcp *message = NULL;
+	_cleanup_(dhcp_message_freep) Hv__HvDhcp *message = NULL;
 	Hv__HvRequest req = HV__HV_REQUEST__INIT;
 	const struct dhcp_mirror before = *m;
 	ProtobufCBinaryData packed;

@@ -2,6 +2,7 @@
 #include "clusterd/requests/kept_cache.h"
 
 #include "base/text.h"
+#include "clusterd/network/lease_index.h"
 #include "clusterd/requests/kept_records.h"
 #include "clusterd/requests/kind_verbs.h"
 #include "clusterd/requests/need_question.h"
@@ -22,6 +23,7 @@ struct kept_vm {
 	uint64_t hash;			    /* of the VM, when it was read */
 	uint8_t names[2][CONTENT_NAME_LEN]; /* of the XML and of its changes */
 	uint64_t lease_hash;
+	struct vm_leases leases;
 	struct kept_list list, held;
 	size_t n_defined; /* the rest of `held` is of its task and its snapshots */
 	struct xpath_values bridges, macs, addresses;
@@ -260,8 +262,10 @@ static void renew_record(struct kept_cache *cache, struct kept_vm *e, const stru
 	e->record = now;
 }
 
-static void renew_lease_hash(struct kept_cache *cache, struct kept_vm *e, const struct vm *vm)
+static void renew_leases(struct kept_cache *cache, struct kept_vm *e, const struct vm *vm,
+			 bool has_new_nics)
 {
+	const uint64_t before = e->lease_hash;
 	_cleanup_free_ char *text =
 	    hv_xasprintf("%s %s %s %s", vm->uuid, vm->name, vm->project ? vm->project : "",
 			 vm->nic_addresses ? vm->nic_addresses : "");
@@ -270,6 +274,10 @@ static void renew_lease_hash(struct kept_cache *cache, struct kept_vm *e, const 
 	e->lease_hash =
 	    vm->project || vm->nic_addresses ? record_hash_bytes(0, text, strlen(text)) : 0;
 	cache->leases_stamp += e->lease_hash;
+	if (e->lease_hash == before && !has_new_nics)
+		return;
+	lease_index_drop(cache->leases, &e->leases);
+	lease_index_add(cache->leases, vm, &e->nics, &e->bridges, &e->leases);
 }
 
 /* True: its XML had to be parsed. */
@@ -307,7 +315,7 @@ static bool read_vm(struct kept_cache *cache, const struct vm *vm)
 		read_undefined(vm, &e->held);
 		add_uses(cache, e);
 	}
-	renew_lease_hash(cache, e, vm);
+	renew_leases(cache, e, vm, parses);
 	renew_record(cache, e, vm);
 	return parses;
 }
@@ -322,6 +330,7 @@ static void forget_vm(struct kept_cache *cache, struct kept_vm *e)
 	set_remove(&cache->vms, e);
 	cache->nics_stamp -= vm_nics_hash(&e->nics, e->uuid, e->name);
 	cache->leases_stamp -= e->lease_hash;
+	lease_index_drop(cache->leases, &e->leases);
 	name_list_done(&e->address_keys);
 	free(e->nic_guards);
 	forget_definition(e);
@@ -340,6 +349,7 @@ static void begin(struct kept_cache *cache)
 	set_init(&cache->vms, by_uuid);
 	set_init(&cache->uses, by_use);
 	cache->records = kept_records_new();
+	cache->leases = lease_index_new();
 }
 
 static bool read_all(struct kept_cache *cache, const struct cluster *c)
@@ -435,5 +445,6 @@ void kept_cache_done(struct kept_cache *cache)
 		forget_vm(cache, cache->vms.items[cache->vms.count - 1]);
 	set_done(&cache->vms);
 	set_done(&cache->uses);
+	lease_index_free(cache->leases);
 	*cache = (struct kept_cache){0};
 }

@@ -24,6 +24,7 @@ struct kept_cache {
 	uint64_t nics_stamp;   /* changes with the NICs of any VM that was read */
 	uint64_t leases_stamp; /* likewise with its project and its addresses from subnets */
 	struct kept_records *records;
+	struct lease_index *leases;
 };
 
 /* The daemon's own. Main thread only. */

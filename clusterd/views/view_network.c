@@ -71,7 +71,7 @@ static char *host_name_of(const Hv__DhcpNetwork *dhcp, const char *mac)
 
 static void add_addresses(const struct view *v, const struct network *net, Hv__NetworkItem *item)
 {
-	_cleanup_message_ Hv__DhcpNetwork *dhcp =
+	_cleanup_(dhcp_network_freep) Hv__DhcpNetwork *dhcp =
 	    net->subnets.dhcp ? dhcp_network_of(v->c, v->kept, net) : MESSAGE_NEW(dhcp_network);
 	struct view_budget budget = {.left = VIEW_BYTES / 2};
 	const struct given_address *g;

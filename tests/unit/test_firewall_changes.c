@@ -2,9 +2,11 @@
 /* The laws of work that follows the change: it gives what the same work on everything gives, and leaves the rest alone. */
 #include "clusterd/effects/trial_nics.h"
 #include "clusterd/firewall/mirror.h"
+#include "clusterd/network/dhcp_message.h"
 #include "hypervisor/firewall/record.h"
 #include "proto/vmfiles.pb-c.h"
 #include "resource/effects/excerpt.h"
+#include "resource/state/nic_addresses.h"
 #include "tests/unit/firewall_world.h"
 #include "tests/unit/trial_world.h"
 
@@ -338,6 +340,126 @@ Test(changes, a_malformed_share_changes_nothing)
 
 	cr_expect(!firewall_change_apply(record->wanted, &change, &news));
 	cr_expect(catches_up());
+}
+
+/* ---- DHCP's leases */
+
+static bool is_on(const struct vm *one, const struct network *net)
+{
+	const struct xpath_values *bridges = kept_cache_bridges(kept_cache_main(), one);
+
+	return texts_have(bridges->at, bridges->count, net->bridge);
+}
+
+/* From scratch, by a look at every other VM. */
+static bool may_have_label(const struct vm *one, const char *label, const struct network *net)
+{
+	const struct given_address *given;
+
+	for (size_t i = 0; i < cluster_vm_count(w->c); i++) {
+		const struct vm *other = cluster_vm_at(w->c, i);
+
+		if (other == one || !is_on(other, net))
+			continue;
+		if (strcmp(other->name, label) == 0 && (one->project || !other->project))
+			return false;
+		if (one->project && other->project && strcmp(one->project, other->project) != 0)
+			return false;
+	}
+	for (size_t i = 0; one->project && (given = given_address_at(w->c, net->name, i)); i++) {
+		_cleanup_free_ char *its = host_label_of(given->vm->name);
+
+		if (!given->vm->project && its && strcmp(its, label) == 0 &&
+		    strcmp(its, given->vm->name) != 0)
+			return false;
+	}
+	return true;
+}
+
+static void add_lease(struct name_list *all, const char *mac, const char *ip, const char *label)
+{
+	_cleanup_free_ char *line = hv_xasprintf("%s %s %s", mac, ip, label);
+
+	name_list_add(all, line);
+}
+
+/* Returns how many of them have a name. */
+static size_t leases_from_scratch(const struct network *net, struct name_list *ret)
+{
+	_cleanup_name_list_ struct name_list taken = {0};
+	struct nic_addresses all;
+
+	for (size_t i = 0; i < cluster_vm_count(w->c); i++) {
+		const struct vm *one = cluster_vm_at(w->c, i);
+		_cleanup_free_ char *label = host_label_of(one->name);
+
+		nic_addresses_read(one->nic_addresses, &all);
+		for (const struct nic_address *e = all.at; e < all.at + all.count; e++) {
+			const struct vm_nic *nic =
+			    vm_nics_find(kept_cache_nics(kept_cache_main(), one), e->mac);
+			const bool is_named = nic && strcmp(nic->bridge, net->bridge) == 0 &&
+					      label && !name_list_has(&taken, label) &&
+					      may_have_label(one, label, net);
+
+			if (strcmp(e->network, net->name) != 0 || !e->ip[0].family)
+				continue;
+			add_lease(ret, e->mac, ip_text(&e->ip[0]).text, is_named ? label : "");
+			if (is_named)
+				name_list_add(&taken, label);
+		}
+	}
+	return taken.count;
+}
+
+static void change_a_guest(void)
+{
+	char *name = ANY_OF("web-1", "Web_1", "web_1", "WEB-1", "db", "DB", "mail");
+	const unsigned kind = PICK(10), n = PICK(100) * 2 + 10;
+	const struct vm *one = cluster_vm_by_name(w->c, name);
+	_cleanup_free_ char *text = NULL;
+
+	if (!one) {
+		text = hv_xasprintf(NIC("%02x", "br%u") NIC("%02x", "br%u"), n, PICK(2), n + 1,
+				    PICK(2));
+		SENT(VM_ADD, described(name, "", text));
+	} else if (kind == 0) {
+		vm_remove(w, name, false);
+	} else if (kind < 5) {
+		assign(name, ANY_OF("red", "red", "blue", "", "", ""));
+	} else {
+		const struct vm_nics *nics = kept_cache_nics(kept_cache_main(), one);
+
+		text =
+		    hv_xasprintf("%s on=front ip=10.1.0.%u; %s on=%s.0.%u", nics->at[0].mac, n,
+				 nics->at[1].mac, ANY_OF("front ip=10.1", "back ip=10.2"), n + 1);
+		put(name, NIC_ADDRESSES_KEY, text);
+	}
+}
+
+Test(changes, the_leases_and_their_names_are_those_from_scratch)
+{
+	size_t named = 0, leases = 0;
+
+	add_network("back", "br1", "10.2.0.0/16");
+	for (unsigned step = 0; step < 2 * steps(); step++) {
+		const struct network *net = cluster_network(w->c, ANY_OF("front", "back"));
+		_cleanup_(dhcp_network_freep) Hv__DhcpNetwork *m = NULL;
+		_cleanup_name_list_ struct name_list sent = {0}, whole = {0};
+
+		change_a_guest();
+		cr_assert(kept_cache_fill(kept_cache_main(), w->c));
+		m = dhcp_network_of(w->c, kept_cache_main(), net);
+		for (size_t i = 0; i < m->n_leases; i++)
+			add_lease(&sent, m->leases[i]->mac, m->leases[i]->addresses[0],
+				  m->leases[i]->host_name);
+		named += leases_from_scratch(net, &whole);
+		leases += whole.count;
+		cr_assert_eq(m->n_leases, whole.count, "step %u", step);
+		for (size_t i = 0; i < whole.count; i++)
+			cr_assert(name_list_has(&sent, whole.at[i]), "step %u: %s", step,
+				  whole.at[i]);
+	}
+	cr_expect(named > steps() && leases > 2 * named, "%zu of %zu", named, leases);
 }
 
 /* ---- the effects */
