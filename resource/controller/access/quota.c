@@ -152,6 +152,13 @@ static char *refusal(const struct project *p, const struct measure *m)
 			    p->name, m->what, used, more, limit);
 }
 
+/* Without one nothing need be summed up, which takes a look at every VM. */
+static bool has_limit(const struct project_amounts *q)
+{
+	return (q->vms & q->vcpus & q->memory_mib & q->disk_mib & q->snapshots & q->snapshot_mib) !=
+	       QUOTA_UNLIMITED;
+}
+
 static uint64_t growth(uint64_t from, uint64_t to)
 {
 	return to > from ? to - from : 0;
@@ -161,7 +168,8 @@ static uint64_t growth(uint64_t from, uint64_t to)
 static char *excess(const struct cluster *c, const struct project *p, const struct vm *vm,
 		    const struct project_amounts *wish)
 {
-	const struct project_amounts used = quota_use(c, p);
+	const struct project_amounts used =
+	    has_limit(&p->quota) ? quota_use(c, p) : (struct project_amounts){0};
 	const struct project_amounts own = vm ? use_of(c, vm) : (struct project_amounts){0};
 #define OF(amount) used.amount, growth(own.amount, wish->amount), p->quota.amount
 	const struct measure all[] = {
