@@ -17,7 +17,8 @@
 #define SNAPSHOT_BYTES (16U << 20) /* of entries: a new base holds XML once that entries repeat */
 #define AHEAD_BYTES (8U << 20)	   /* of contents at a time: a slow disk takes them in a second */
 #define MAX_IN_FLIGHT 1024
-#define APPLY_AT_ONCE 200 /* entries: some milliseconds */
+#define APPLY_AT_ONCE                                                                              \
+	200 /* entries of a burst; a host that catches up takes fewer (quorum/commit.c) */
 
 /* ---- inputs */
 
@@ -32,17 +33,20 @@ static void feed(struct driver *d, struct rl_input *in)
 	in->wall_ms = wall_ms();
 	rl_input(d->log, in);
 	driver_turn(d);
-	if (rl_status(d->log)->more_committed && !d->going_on)
-		d->going_on = qb_loop_job_add(d->loop, QB_LOOP_HIGH, d, go_on) == 0;
+	if (d->going_on)
+		qb_loop_timer_del(d->loop, d->going_on);
+	d->going_on = 0;
+	if (rl_status(d->log)->more_committed)
+		qb_loop_timer_add(d->loop, QB_LOOP_HIGH, 0, d, go_on, &d->going_on);
 }
 
-/* Thousands of committed entries are applied in several turns of the loop. */
+/* Thousands of committed entries are applied in several turns of the loop. As a job this would wait 50 ms for each. */
 static void go_on(void *user)
 {
 	struct driver *d = user;
 	struct rl_input in = {.kind = RL_IN_TICK};
 
-	d->going_on = false;
+	d->going_on = 0;
 	feed(d, &in);
 }
 
@@ -588,7 +592,7 @@ void driver_close(struct driver *d)
 	if (d->tick)
 		qb_loop_timer_del(d->loop, d->tick);
 	if (d->going_on)
-		qb_loop_job_del(d->loop, QB_LOOP_HIGH, d, go_on);
+		qb_loop_timer_del(d->loop, d->going_on);
 	cpg_link_free(d->cpg);
 	vote_link_free(d->vote);
 	if (d->store)

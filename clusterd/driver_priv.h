@@ -41,7 +41,7 @@ struct driver {
 	uint64_t stalled_us, stall_end_us;
 	uint64_t clock_mark, clock_quiet_us; /* driver_clock.c */
 	/* The rest of the committed entries is applied in the next turn of the loop. */
-	bool going_on;
+	qb_loop_timer_handle going_on;
 	struct rl_input votes; /* votequorum's latest answer */
 	bool ignoring;	       /* quorum_loss=ignore is in force */
 	bool forcing;	       /* quorum force: the log is told as soon as votequorum agrees */

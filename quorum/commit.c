@@ -148,13 +148,29 @@ static uint32_t votes_at(const struct replog *log, uint64_t index)
 	return votes;
 }
 
+#define CATCH_UP_PARTS 50
+
+/*
+ * How many of the committed entries are applied now. A node is not current while some wait, so a burst is
+ * applied as a whole. One that is not current anyway takes a part of apply_at_once.
+ */
+static uint64_t portion_of(const struct replog *log, uint64_t waiting)
+{
+	const uint64_t most = log->cfg.apply_at_once;
+	const uint64_t part = (most + CATCH_UP_PARTS - 1) / CATCH_UP_PARTS;
+	const bool is_behind =
+	    waiting > most || log->more_committed || log->commit_index < log->ep.first_index;
+
+	return most && is_behind && waiting > part ? part : waiting;
+}
+
 /*
  * The commit rule. Entries of earlier epochs are committed together with the first entry of this
  * epoch and not before, because acks speak of the log as this epoch has made it.
  */
 void commit_advance(struct replog *log)
 {
-	uint64_t best = log->commit_index, last = entries_last_index(&log->log);
+	uint64_t best = log->commit_index, last = entries_last_index(&log->log), portion;
 
 	if (!rl_is_active(log))
 		return;
@@ -167,10 +183,9 @@ void commit_advance(struct replog *log)
 		    vote_rule_met(&log->ep.rule, votes_at(log, index)))
 			best = index;
 	}
-	log->more_committed =
-	    log->cfg.apply_at_once && best - log->commit_index > log->cfg.apply_at_once;
-	if (log->more_committed)
-		best = log->commit_index + log->cfg.apply_at_once;
+	portion = portion_of(log, best - log->commit_index);
+	log->more_committed = log->commit_index + portion < best;
+	best = log->commit_index + portion;
 	if (best == log->commit_index)
 		return;
 	log->commit_index = best;
