@@ -2,12 +2,14 @@
 #include "clusterd/records/keeper_priv.h"
 
 #include "base/deadline.h"
+#include "base/sorted.h"
 #include "base/text.h"
 #include "proto/message.h"
 #include "resource/controller/vm/vm_record.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/storage.h"
 #include "resource/state/cluster_id.h"
+#include "resource/state/firewall.h"
 #include "resource/state/vm_news.h"
 #include "resource/state/vm_ties.h"
 
@@ -369,11 +371,23 @@ void keeper_review(struct record_keeper *k, const struct record_moment *m, struc
 
 /* ---- all VMs */
 
+/* A record names its VM's groups, but has none of their rules. */
+static uint64_t hash_selectors(uint64_t h, const struct firewall *f)
+{
+	for (size_t i = 0; i < f->uses.count; i++) {
+		const struct firewall_use *use = f->uses.items[i];
+
+		if (use->how == FIREWALL_SELECTS)
+			h = hash_text(hash_text(h, use->key), use->group->name);
+	}
+	return h;
+}
+
 /* Changes with whatever a VM's record or its writer may depend on. */
 static uint64_t surroundings_of_all(const struct record_moment *m)
 {
 	const struct cluster *c = m->c;
-	uint64_t h = hash_text(c->firewall.hash, m->cluster_name);
+	uint64_t h = hash_selectors(hash_text(0, m->cluster_name), cluster_firewall(c));
 
 	for (size_t i = 0; i < cluster_rule_count(c); i++)
 		h = record_mix(h, cluster_rule_at(c, i)->hash);
@@ -404,26 +418,31 @@ static void begin_pass(struct record_keeper *k, const struct record_moment *m)
 	k->passes = k->passes ? 2 : 1;
 }
 
-/* Those that have come are added first, so that the pass need only go through the watched ones. */
-static void meet_all(struct record_keeper *k, const struct cluster *c)
+/* Of the VMs that exist or are watched, the UUID that follows the passed one; NULL: none does. */
+static const char *next_uuid(const struct record_keeper *k, const struct cluster *c)
 {
-	for (size_t i = 0; i < cluster_vm_count(c); i++)
-		watch(k, cluster_vm_at(c, i)->uuid);
+	const struct vm *const *vms = (const struct vm *const *)c->by_uuid.items;
+	const size_t at = LOWER_BOUND(i, c->by_uuid.count, strcmp(vms[i]->uuid, k->passed) <= 0);
+	const size_t seen = LOWER_BOUND(i, k->vms.count, by_uuid(k->vms.items[i], k->passed) <= 0);
+	const char *watched = seen < k->vms.count ? k->vms.items[seen] : NULL;
+
+	return at < c->by_uuid.count && (!watched || strcmp(vms[at]->uuid, watched) < 0)
+		   ? vms[at]->uuid
+		   : watched;
 }
 
 static void go_on_with_pass(struct record_keeper *k, const struct record_moment *m)
 {
 	for (size_t work = 0; work < WORK_A_TURN;) {
-		size_t at = set_lower(&k->vms, k->passed);
+		const char *uuid = next_uuid(k, m->c);
 
-		at += at < k->vms.count && by_uuid(k->vms.items[at], k->passed) == 0;
-		if (at == k->vms.count) {
+		if (!uuid) {
 			*k->passed = '\0';
 			k->passes--;
 			k->knows_all = true;
 			return;
 		}
-		memcpy(k->passed, k->vms.items[at], sizeof(k->passed));
+		memcpy(k->passed, uuid, sizeof(k->passed));
 		work += look_at_uuid(k, m, k->passed);
 	}
 }
@@ -441,8 +460,6 @@ static void look_at_news(struct record_keeper *k, const struct record_moment *m)
 		if (!vm || !w || w->hash != vm->hash)
 			look_at_uuid(k, m, vm_news_at(m->c, age));
 	}
-	if (!follows)
-		meet_all(k, m->c);
 	if (!follows || surroundings != k->surroundings)
 		begin_pass(k, m);
 	k->index = cluster_index(m->c);

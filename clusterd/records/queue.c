@@ -27,6 +27,7 @@
 #define CHECK_PLACE_US HV_US_PER_S
 #define FIRST_SURVEY_US (10 * HV_US_PER_S)
 #define CHECKS_A_SURVEY 10
+#define SURVEY_LINES_A_TURN 512
 #define SURVEY_BYTES (16 << 20)
 
 /* ---- places and queues */
@@ -246,18 +247,24 @@ static void on_surveyed(const struct child_result *r, void *user)
 	p->keeper->wake(p->keeper->user);
 }
 
+/* Takes some lines off its end. */
 static void read_survey(struct place *p, const struct record_moment *m)
 {
-	_cleanup_free_ char *lines = steal_ptr(p->survey);
+	size_t len = strlen(p->survey);
 
-	for (char *rest = lines, *line; (line = strsep(&rest, "\n"));) {
-		char *site = (char *)text_after(line, RECORD_LINE);
+	for (size_t n = 0; len && n < SURVEY_LINES_A_TURN; n++) {
+		const char *before = memrchr(p->survey, '\n', len);
+		char *site = (char *)text_after(before ? before + 1 : p->survey, RECORD_LINE);
 		const char *uuid = strsep(&site, " ");
 
 		if (site && hv_uuid_valid(uuid) &&
 		    storage_of_site(m->c, site) == cluster_storage_by_place(m->c, p->name))
 			keeper_review(p->keeper, m, p, uuid, site);
+		len = before ? (size_t)(before - p->survey) : 0;
+		p->survey[len] = '\0';
 	}
+	if (!len)
+		free(steal_ptr(p->survey));
 }
 
 /* ---- programs */
@@ -408,6 +415,8 @@ static uint64_t serve_survey(struct place *p, const struct record_moment *m,
 		return m->now_us + RETRY_US;
 	if (p->survey)
 		read_survey(p, m);
+	if (p->survey)
+		return m->now_us + 1;
 	if (!s || p->surveyor.child)
 		return 0;
 	if (m->now_us < p->survey_us)
