@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/condition.h"
 #include "base/main_loop.h"
+#include "clusterd/firewall/vm_finder.h"
 #include "clusterd/host_control.h"
 #include "clusterd/identity.h"
 #include "clusterd/process/last_words.h"
@@ -301,6 +302,7 @@ static enum hv_rc start(struct clusterd *d)
 		log_error("%s cannot be made: %s", d->options->state_dir, strerror(errno));
 		return HV_IO;
 	}
+	kept_cache_main()->must_pause = loop_watch_is_spent;
 	d->notify = notify_new(d->loop);
 	d->control = control_new(d->loop, &clusterd_control_ops, d);
 	clusterd_protection_start(d);
@@ -360,6 +362,7 @@ static void stop(struct clusterd *d)
 	control_free(d->control);
 	executor_free(d->executor);
 	kept_cache_done(kept_cache_main());
+	vm_finder_done();
 	firmware_list_done(&d->firmware);
 	firewall_mirror_forget(&d->firewall);
 	record_keeper_free(d->records);
@@ -395,9 +398,11 @@ enum hv_rc clusterd_run(const struct options *options)
 	d->options = options;
 	d->loop = main_loop_new();
 	hv_assert(d->loop);
-	loop_watch_start();
 	catch_signals(d);
 	rc = start(d);
+	log_info("the start took %llu ms of processor time",
+		 (unsigned long long)(clock_us(CLOCK_THREAD_CPUTIME_ID) / HV_US_PER_MS));
+	loop_watch_start();
 	/* A part that failed during start() has set `end`: the loop must not run. */
 	if (rc == HV_OK && d->end == HV_OK)
 		qb_loop_run(d->loop);

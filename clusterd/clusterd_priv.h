@@ -38,6 +38,7 @@
 #include "clusterd/mirrors/load_mirror.h"
 #include "clusterd/mirrors/memory_budget.h"
 #include "clusterd/network/dhcp_mirror.h"
+#include "clusterd/process/chores.h"
 #include "clusterd/process/notify.h"
 #include "clusterd/background/protection_alarm.h"
 #include "clusterd/background/protection_keeper.h"
@@ -79,6 +80,7 @@ struct clusterd {
 	struct firmware_list firmware;
 	struct firewall_mirror firewall;
 	struct dhcp_mirror dhcp;
+	struct chores chores;
 	struct alert_service *alerts;
 	struct protection_keeper *protection;
 	struct protection_alarm protection_alarm;

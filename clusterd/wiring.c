@@ -7,8 +7,10 @@
 #include "base/deadline.h"
 #include "clusterd/background/balance_service.h"
 #include "clusterd/event_log.h"
+#include "clusterd/firewall/vm_finder.h"
 #include "clusterd/helper.h"
 #include "clusterd/process/logging.h"
+#include "clusterd/process/loop_watch.h"
 #include "clusterd/proposer.h"
 #include "clusterd/requests/carry_scope.h"
 #include "clusterd/requests/need_question.h"
@@ -162,8 +164,9 @@ static uint64_t job_held(void *user, const struct operation *op)
 	return record_keeper_holds(d->records, &m, op);
 }
 
-static uint64_t reconcile_records(struct clusterd *d)
+static uint64_t reconcile_records(void *user)
 {
+	struct clusterd *d = user;
 	const struct record_moment m = clusterd_record_moment(d);
 
 	return record_keeper_reconcile(d->records, &m);
@@ -240,6 +243,7 @@ static void on_due(void *user)
 	struct clusterd *d = user;
 
 	d->due = 0;
+	chores_time_has_come(&d->chores);
 	driver_wake(d->driver);
 }
 
@@ -263,8 +267,9 @@ static Hv__VmTask *plan_move(void *user _unused_, const struct cluster *c, const
 	return storage_drain_plan(c, vm, drain, words);
 }
 
-static uint64_t reconcile_storage_drains(struct clusterd *d)
+static uint64_t reconcile_storage_drains(void *user)
 {
+	struct clusterd *d = user;
 	const struct storage_drainer_ops ops = {clusterd_intake_ops.propose,
 						clusterd_intake_ops.pending, plan_move};
 	uint64_t now_us = driver_now_us(d->driver), due_us;
@@ -275,8 +280,9 @@ static uint64_t reconcile_storage_drains(struct clusterd *d)
 	return due_us ? mono_us() + (due_us - now_us) : 0;
 }
 
-static uint64_t reconcile_originals(struct clusterd *d)
+static uint64_t reconcile_originals(void *user)
 {
+	struct clusterd *d = user;
 	static const struct original_mover_ops ops = {propose_plain, pending};
 	uint64_t now_us = driver_now_us(d->driver), due_us;
 
@@ -304,13 +310,17 @@ static uint64_t reconcile_ticker(struct clusterd *d)
 	return mono_us() + (due_us > now_us ? due_us - now_us : 0);
 }
 
-static uint64_t sweep_bases(struct clusterd *d, const struct cluster *c, hv_node_id self)
+static uint64_t sweep_bases(void *user)
 {
+	struct clusterd *d = user;
 	Hv__HvRequest req = HV__HV_REQUEST__INIT;
 
+	if (!hv_client_up(d->hv))
+		return 0;
 	req.body_case = HV__HV_REQUEST__BODY_BASE_SWEEP;
-	req.base_sweep = base_sweep_look(&d->base_sweep, kept_cache_main(), c, self,
-					 d->options->state_dir, mono_us());
+	req.base_sweep =
+	    base_sweep_look(&d->base_sweep, kept_cache_main(), driver_cluster(d->driver),
+			    driver_self(d->driver), d->options->state_dir, mono_us());
 	if (req.base_sweep)
 		to_hypervisord(d, &req);
 	hv__base_sweep__free_unpacked(req.base_sweep, NULL);
@@ -347,18 +357,6 @@ static void send_host_setup(struct clusterd *d, const struct cluster *c, bool cu
 	}
 	watchlist_send_rbd_hosts(d->watchlist, c, current);
 	watchlist_send_paths(d->watchlist, c, driver_self(d->driver));
-}
-
-/* Keeps hypervisord's lists of VMs up to date. Returns when to look again. */
-static uint64_t reconcile_lists(struct clusterd *d, const struct cluster *c, hv_node_id self)
-{
-	uint64_t at_us = watchlist_reconcile(d->watchlist, c, self, mono_us());
-
-	at_us = deadline_sooner(
-	    at_us, firmware_list_reconcile(&d->firmware, c, self, mono_us(), to_hypervisord, d));
-	at_us = deadline_sooner(at_us, sweep_bases(d, c, self));
-	at_us = deadline_sooner(at_us, reconcile_trash(d, c, self));
-	return deadline_sooner(at_us, fitness_mirror_reconcile(d->fitness, c, self, mono_us()));
 }
 
 static void say_status(struct clusterd *d, bool current)
@@ -453,6 +451,75 @@ static void note_luns(const struct cluster *c)
 	lun_members_note(all, count);
 }
 
+static uint64_t reconcile_firmware(void *user)
+{
+	struct clusterd *d = user;
+
+	if (!hv_client_up(d->hv))
+		return 0;
+	return firmware_list_reconcile(&d->firmware, driver_cluster(d->driver),
+				       driver_self(d->driver), mono_us(), to_hypervisord, d);
+}
+
+static uint64_t reconcile_fitness(void *user)
+{
+	struct clusterd *d = user;
+
+	if (!hv_client_up(d->hv))
+		return 0;
+	return fitness_mirror_reconcile(d->fitness, driver_cluster(d->driver),
+					driver_self(d->driver), mono_us());
+}
+
+static uint64_t reconcile_balance(void *user)
+{
+	return balance_service_reconcile(user);
+}
+
+static uint64_t look_at_protection(void *user)
+{
+	return clusterd_protection_look(user);
+}
+
+static uint64_t reconcile_intake(void *user)
+{
+	struct clusterd *d = user;
+	const uint64_t now_us = mono_us();
+
+	intake_definitions(d->intake, driver_cluster(d->driver), now_us);
+	intake_reconcile(d->intake, driver_cluster(d->driver), now_us);
+	return intake_next_us(d->intake);
+}
+
+static uint64_t renew_finder(void *user)
+{
+	const struct clusterd *d = user;
+
+	return vm_finder_catch_up(driver_cluster(d->driver)) ? 0 : mono_us();
+}
+
+/* Their cost grows with the VMs. Returns when to look again. */
+static uint64_t do_chores(struct clusterd *d)
+{
+	static const chore_fn all[] = {
+	    reconcile_intake,	 reconcile_balance, reconcile_storage_drains,
+	    reconcile_originals, reconcile_records, reconcile_firmware,
+	    sweep_bases,	 reconcile_fitness, look_at_protection,
+	    renew_finder};
+	static const struct chore_list list = {all, ARRAY_SIZE(all), loop_watch_is_spent};
+
+	return chores_do(&d->chores, &list, d, mono_us());
+}
+
+/* Returns when to look again. */
+static uint64_t reconcile_lists(struct clusterd *d, const struct cluster *c)
+{
+	const hv_node_id self = driver_self(d->driver);
+	uint64_t at_us = watchlist_reconcile(d->watchlist, c, self, mono_us());
+
+	return deadline_sooner(at_us, reconcile_trash(d, c, self));
+}
+
 static void on_settled(void *user)
 {
 	struct clusterd *d = user;
@@ -465,6 +532,8 @@ static void on_settled(void *user)
 		intake_state_changed(d->intake, mono_us(), true);
 	}
 	d->was_current = current;
+	if (!current)
+		d->chores = (struct chores){0};
 	if (current)
 		d->stuck_us = 0;
 	else if (!d->stuck_us)
@@ -488,22 +557,18 @@ static void on_settled(void *user)
 	if (current) {
 		quorum_force_look(&d->force, c, driver_status(d->driver)->barrier,
 				  &quorum_force_ops, d);
-		intake_reconcile(d->intake, c, mono_us());
-		at_us = deadline_sooner(at_us, intake_next_us(d->intake));
+		if (!loop_watch_is_spent()) /* or else as a chore */
+			intake_reconcile(d->intake, c, mono_us());
 		at_us = deadline_sooner(at_us, reconcile_ticker(d));
-		at_us = deadline_sooner(at_us, balance_service_reconcile(d));
-		at_us = deadline_sooner(at_us, reconcile_storage_drains(d));
-		at_us = deadline_sooner(at_us, reconcile_originals(d));
 		at_us = deadline_sooner(at_us, reconcile_backup_dates(d));
 		at_us = deadline_sooner(at_us, reconcile_alerts(d));
-		at_us = deadline_sooner(at_us, reconcile_records(d));
 		at_us = deadline_sooner(at_us,
 					roll_step_look(d->roll_step, c, driver_now_us(d->driver)));
 	}
 	if (current && hv_client_up(d->hv))
-		at_us = deadline_sooner(at_us, reconcile_lists(d, c, driver_self(d->driver)));
+		at_us = deadline_sooner(at_us, reconcile_lists(d, c));
 	at_us = deadline_sooner(at_us, restore_service_reconcile(d, current));
-	at_us = deadline_sooner(at_us, clusterd_protection_look(d));
+	at_us = deadline_sooner(at_us, current ? do_chores(d) : clusterd_protection_look(d));
 	at_us = deadline_sooner(at_us, guard_host(d, c, current));
 	at_us = deadline_sooner(at_us, clusterd_archive_look(d));
 	if (current &&

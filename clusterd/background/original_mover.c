@@ -11,7 +11,7 @@
 #include "resource/controller/storage/storage_drain.h"
 #include "resource/controller/task/task.h"
 
-#define LOOK_US (2 * HV_US_PER_S) /* a look searches all definitions, in the main loop */
+#define LOOK_US (2 * HV_US_PER_S)
 #define SETTLE_US (5 * HV_US_PER_S)
 #define REFUSED_US (30 * HV_US_PER_S)
 
@@ -43,6 +43,13 @@ static struct original_try *try_of(struct original_mover *m, const struct vm *vm
 	snprintf(t->uuid, sizeof(t->uuid), "%s", vm->uuid);
 	snprintf(t->name, sizeof(t->name), "%s", vm->name);
 	return t;
+}
+
+static size_t meet(void *user, const char *uuid _unused_, const struct vm *vm)
+{
+	if (may_have_original(vm))
+		try_of(user, vm);
+	return 1;
 }
 
 static const struct operation *move_of(const struct cluster *c, const struct original_try *t)
@@ -119,6 +126,7 @@ static void review_tries(struct original_mover *m, const struct cluster *c, uint
 			condition_clear(CONDITION_ORIGINAL_NEEDED, t->name);
 			condition_clear(CONDITION_ORIGINAL_ALTERED, t->name);
 			*t = m->tries[--m->n_tries];
+			meet(m, NULL, vm);
 			continue;
 		}
 		if (t->proposed)
@@ -199,24 +207,23 @@ static uint64_t propose(Hv__VmTask *task, const struct original_mover_ops *ops, 
 	return ops->propose(user, &ev);
 }
 
-/* The VM that has waited longest; NULL: none may move now. *ret_any: some VM has an original. */
-static const struct vm *next_vm(struct original_mover *m, const struct cluster *c, uint64_t now_us,
-				bool *ret_any)
+/* The VM that has waited longest; NULL: none may move now. */
+static const struct vm *next_vm(struct original_mover *m, const struct cluster *c, uint64_t now_us)
 {
 	const struct vm *next = NULL;
 	uint64_t since_us = now_us + 1;
 	size_t moving = 0;
 
-	for (size_t i = 0; i < cluster_vm_count(c); i++) {
-		const struct vm *vm = cluster_vm_at(c, i);
-		const struct original_try *t = may_have_original(vm) ? try_of(m, vm) : NULL;
+	for (size_t i = 0; i < m->n_tries; i++) {
+		const struct original_try *t = &m->tries[i];
+		const struct vm *vm = cluster_vm(c, t->uuid);
+		const bool is_sooner =
+		    t->not_before_us < since_us ||
+		    (next && t->not_before_us == since_us && strcmp(vm->name, next->name) < 0);
 
-		if (!t)
-			continue;
-		*ret_any = true;
 		moving += vm->task && strcmp(vm->task->kind, task_move.name) == 0;
-		if (t->not_before_us < since_us && !t->proposed && !t->changed &&
-		    vm->state == VM_RUNNING && !vm->task && !vm->op && !vm->request) {
+		if (is_sooner && !t->proposed && !t->changed && vm->state == VM_RUNNING &&
+		    !vm->task && !vm->op && !vm->request) {
 			next = vm;
 			since_us = t->not_before_us;
 		}
@@ -230,17 +237,18 @@ uint64_t original_mover_reconcile(struct original_mover *m, const struct cluster
 	_cleanup_message_ Hv__VmTask *task = NULL;
 	const struct vm *vm;
 	struct original_try *t;
-	bool any = false;
 
+	if (!vm_follow(&m->follower, c, meet, m))
+		return now_us + 1;
 	if (storage_drain_hindrance(c) || (m->mark && ops->pending(user, m->mark)))
 		return 0;
 	if (now_us < m->not_before_us)
 		return m->not_before_us;
 	m->not_before_us = now_us + LOOK_US;
 	review_tries(m, c, now_us);
-	vm = next_vm(m, c, now_us, &any);
+	vm = next_vm(m, c, now_us);
 	if (!vm)
-		return any ? m->not_before_us : 0;
+		return m->n_tries ? m->not_before_us : 0;
 	t = try_of(m, vm);
 	task = task_of(vm);
 	if (!task) {

@@ -10,6 +10,7 @@
 #ifndef HV_CLUSTERD_BACKGROUND_ORIGINAL_MOVER_H
 #define HV_CLUSTERD_BACKGROUND_ORIGINAL_MOVER_H
 
+#include "clusterd/mirrors/vm_follower.h"
 #include "proto/log.pb-c.h"
 #include "resource/state/cluster.h"
 
@@ -18,7 +19,8 @@
 
 /* Begins zeroed. */
 struct original_mover {
-	struct original_try *tries; /* at most one for each VM */
+	struct vm_follower follower;
+	struct original_try *tries; /* one for each VM that may have an original */
 	size_t n_tries;
 	uint64_t mark; /* of the latest proposal */
 	uint64_t not_before_us;

@@ -29,15 +29,19 @@ static bool look(struct firewall_mirror *m, const struct cluster *c, struct kept
 	const uint64_t stamp = cluster_firewall(c)->hash + cluster_firewall(c)->vms_hash +
 			       cluster_networks_hash(c) + cluster_feature(c);
 	const bool changed = !m->begun || stamp != m->stamp;
+	const bool was_whole = kept->whole;
 	bool settled, anew;
 
 	if (changed)
 		m->needs_nics = firewall_needs_nics(c);
 	settled = !m->needs_nics || kept_cache_fill(kept, c);
+	/* The cache's last round and the new look at all VMs do not share a turn. */
+	if (m->needs_nics && m->pending && !was_whole && kept->must_pause && kept->must_pause())
+		settled = false;
 	anew = !m->begun || (m->pending && settled) ||
 	       (m->is_cut && !m->shares.n_stale && !firewall_shares_are_too_large(&m->shares));
 	if (anew) {
-		firewall_shares_done(&m->shares);
+		firewall_shares_forget(&m->shares);
 		m->pending = !settled;
 		m->is_cut = false;
 	}
@@ -81,7 +85,7 @@ void firewall_mirror_send(struct firewall_mirror *m, const struct cluster *c,
 	if (!m->shares.n_stale && !has_groups)
 		return;
 	change = MESSAGE_NEW(hv_firewall_change);
-	firewall_shares_renew(&m->shares, c, m->needs_nics ? kept : NULL, change);
+	firewall_shares_renew(&m->shares, c, m->needs_nics ? kept : NULL, kept->must_pause, change);
 	m->groups_stamp = groups_stamp;
 	m->is_cut |= firewall_shares_are_too_large(&m->shares);
 	if (m->is_cut && !firewall_mirror_is_busy(m))

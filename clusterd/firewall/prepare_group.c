@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Refuses a group for a VM that cannot be filtered, and warns of peers that match no VM. */
 #include "clusterd/firewall/prepare.h"
+#include "clusterd/firewall/vm_finder.h"
 #include "clusterd/network/nic_facts.h"
 #include "proto/tags.h"
 #include "resource/controller/firewall/firewall.h"
@@ -19,15 +20,42 @@ static bool will_have(const struct firewall_group *g, const Hv__FirewallSet *set
 	return firewall_has_vm(g, vm);
 }
 
+/* `vm` may be NULL. */
+static void add_vm(struct set *vms, const struct vm *vm)
+{
+	if (vm)
+		set_add(vms, (void *)vm);
+}
+
+/* At least the group's VMs and those that `added` names, by name. Both may be NULL. */
+static struct set likely_members(const struct cluster *c, const struct firewall_group *g,
+				 const Hv__FirewallParts *added)
+{
+	_cleanup_(vm_labels_done) struct vm_labels wanted = {0};
+	struct set vms;
+
+	for (size_t i = 0; g && i < g->n_tags; i++)
+		name_list_add(&wanted.tags, g->tags[i]);
+	for (size_t i = 0; g && i < g->n_projects; i++)
+		name_list_add(&wanted.projects, g->projects[i]);
+	if (g)
+		name_list_add(&wanted.groups, g->name);
+	vms = vm_finder_find(c, &wanted);
+	for (size_t i = 0; added && i < added->n_vms; i++)
+		add_vm(&vms, cluster_vm_by_name(c, added->vms[i]));
+	return vms;
+}
+
 /* Also collects the bridges of the group's VMs. */
 static enum hv_rc check_members(const struct cluster *c, const struct firewall_group *g,
 				const Hv__FirewallSet *set, struct name_list *bridges,
 				struct command_plan *plan)
 {
+	_cleanup_(set_done) struct set vms = likely_members(c, g, set->added);
 	enum hv_rc rc = HV_OK;
 
-	for (size_t i = 0; rc == HV_OK && i < cluster_vm_count(c); i++) {
-		const struct vm *vm = cluster_vm_at(c, i);
+	for (size_t i = 0; rc == HV_OK && i < vms.count; i++) {
+		const struct vm *vm = vms.items[i];
 		const struct vm_nics *nics = will_have(g, set, vm) ? firewall_nics_of(c, vm) : NULL;
 
 		if (!nics)
@@ -76,6 +104,25 @@ static bool is_peer(const struct peer_look *l, const struct firewall_rule *r, co
 	return strcmp(r->name, l->g->name) == 0
 		   ? will_have(l->g, l->set, vm)
 		   : firewall_has_vm(cluster_firewall_group(l->c, r->name), vm);
+}
+
+/* At least those for which is_peer() holds, by name. */
+static struct set likely_peers(const struct peer_look *l, const struct firewall_rule *r)
+{
+	_cleanup_(vm_labels_done) struct vm_labels wanted = {0};
+	_cleanup_free_ char *name = hv_xstrndup(r->name, strcspn(r->name, "@"));
+	struct set vms;
+
+	if (r->peer == PEER_GROUP && strcmp(r->name, l->g->name) == 0)
+		return likely_members(l->c, l->g, l->set->added);
+	if (r->peer == PEER_GROUP)
+		return likely_members(l->c, cluster_firewall_group(l->c, r->name), NULL);
+	if (r->peer != PEER_VM)
+		name_list_add(r->peer == PEER_TAG ? &wanted.tags : &wanted.projects, r->name);
+	vms = vm_finder_find(l->c, &wanted);
+	if (r->peer == PEER_VM)
+		add_vm(&vms, cluster_vm_by_name(l->c, name));
+	return vms;
 }
 
 /* The addresses of a project's own network count beyond it only for that project's groups (peers.c). */
@@ -143,14 +190,16 @@ static void warn_of_peer(struct peer_look *l, const char *text, bool allows,
 	struct firewall_rule r;
 	_cleanup_free_ char *fault = firewall_rule_read(text, &r);
 	_cleanup_free_ char *name = fault ? NULL : firewall_peer_name("", &r);
+	_cleanup_(set_done) struct set vms = {0};
 	struct buffer names[DOUBTS] = {0};
 	size_t counts[DOUBTS] = {0}, all = 0;
 
 	if (!name || name_list_has(&l->seen, name) || l->told == PEERS_TOLD)
 		return;
 	name_list_add(&l->seen, name);
-	for (size_t i = 0; i < cluster_vm_count(l->c); i++) {
-		const struct vm *vm = cluster_vm_at(l->c, i);
+	vms = likely_peers(l, &r);
+	for (size_t i = 0; i < vms.count; i++) {
+		const struct vm *vm = vms.items[i];
 		const enum doubt doubt = is_peer(l, &r, vm) ? doubt_of(l, vm, allows) : DOUBTS;
 
 		all += doubt != DOUBTS;

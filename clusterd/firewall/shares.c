@@ -5,13 +5,18 @@
 #include "clusterd/firewall/message.h"
 #include "proto/firewall_change.h"
 #include "proto/message.h"
+#include "resource/state/cluster_priv.h"
 #include "resource/state/firewall.h"
 #include "resource/state/network.h"
 #include "resource/state/record.h"
 #include "resource/state/state_fields.h"
 #include "resource/state/vm_news.h"
 
+#define KEY_WORDS 4
+#define FETCH_AHEAD 16
+#define STALE_STEP 1024 /* by which their list grows */
 #define SHARES_A_TURN 256
+#define SHARES_AT_LEAST 32		      /* also in a turn that is spent */
 #define SHARE_BYTES_MAX (HV_HV_FRAME_MAX / 8) /* also ends a part */
 #define ALL_BYTES_MAX                                                                              \
 	((size_t)HV_HV_FRAME_MAX / 4 * 3) /* beyond it the whole message is measured */
@@ -20,7 +25,7 @@ struct vm_share {
 	char uuid[HV_UUID_LEN + 1]; /* empty: the networks' */
 	bool is_stale;
 	uint64_t stamp;
-	uint64_t key_bits; /* a bit for each key, which spares most looks at `keys` */
+	uint64_t key_bits[KEY_WORDS]; /* a bit for each key, which spares most looks at `keys` */
 	uint64_t *keys;
 	size_t n_keys;
 	ProtobufCBinaryData packed; /* empty: it adds nothing */
@@ -47,9 +52,9 @@ static uint64_t key_hash(const char *key)
 	return record_hash_bytes(1, key, strcspn(key, "@"));
 }
 
-static uint64_t bit_of(uint64_t key)
+static void set_bit(uint64_t bits[KEY_WORDS], uint64_t key)
 {
-	return UINT64_C(1) << key % 64;
+	bits[key / 64 % KEY_WORDS] |= UINT64_C(1) << key % 64;
 }
 
 static int by_uuid(const void *a, const void *b)
@@ -62,12 +67,15 @@ static void outdate(struct firewall_shares *s, struct vm_share *share)
 	if (share->is_stale)
 		return;
 	share->is_stale = true;
-	MESSAGE_APPEND(s, stale, share);
+	if (s->n_stale % STALE_STEP == 0)
+		s->stale = hv_xrealloc(s->stale, s->n_stale + STALE_STEP, sizeof(*s->stale));
+	s->stale[s->n_stale++] = share;
 }
 
 static struct vm_share *share_of(struct firewall_shares *s, const char *uuid)
 {
-	struct vm_share *share = set_find(&s->all, uuid);
+	const bool is_last = s->all.count && by_uuid(s->all.items[s->all.count - 1], uuid) < 0;
+	struct vm_share *share = is_last ? NULL : set_find(&s->all, uuid);
 
 	if (share)
 		return share;
@@ -99,8 +107,11 @@ static void look_at_vm(struct firewall_shares *s, const struct kept_cache *kept,
 static void look_at_all_vms(struct firewall_shares *s, const struct cluster *c,
 			    const struct kept_cache *kept)
 {
-	for (size_t i = 0; i < cluster_vm_count(c); i++)
-		look_at_vm(s, kept, cluster_vm_at(c, i)->uuid, cluster_vm_at(c, i));
+	for (size_t i = 0; i < c->by_uuid.count; i++) { /* in the order of the shares */
+		const struct vm *vm = c->by_uuid.items[i];
+
+		look_at_vm(s, kept, vm->uuid, vm);
+	}
 	for (size_t i = 0; s->all.count > cluster_vm_count(c) + 1 && i < s->all.count; i++) {
 		struct vm_share *share = s->all.items[i];
 
@@ -146,14 +157,23 @@ static struct key_use *uses_of(const struct firewall *f, size_t *ret_count)
 
 static void outdate_by_keys(struct firewall_shares *s, const uint64_t *keys, size_t count)
 {
-	uint64_t bits = 0;
+	uint64_t bits[KEY_WORDS] = {0};
 
 	for (size_t i = 0; i < count; i++)
-		bits |= bit_of(keys[i]);
-	for (size_t n = 0; bits && n < s->all.count; n++) {
+		set_bit(bits, keys[i]);
+	for (size_t n = 0; count && n < s->all.count; n++) {
 		struct vm_share *share = s->all.items[n];
+		uint64_t common = 0;
 
-		for (size_t k = 0; (share->key_bits & bits) && k < share->n_keys; k++) {
+		if (n + FETCH_AHEAD < s->all.count) {
+			const struct vm_share *later = s->all.items[n + FETCH_AHEAD];
+
+			__builtin_prefetch(&later->key_bits[0]);
+			__builtin_prefetch(&later->key_bits[KEY_WORDS - 1]);
+		}
+		for (size_t k = 0; k < KEY_WORDS; k++)
+			common |= share->key_bits[k] & bits[k];
+		for (size_t k = 0; common && k < share->n_keys; k++) {
 			const size_t at = LOWER_BOUND(i, count, keys[i] < share->keys[k]);
 
 			if (at < count && keys[at] == share->keys[k])
@@ -235,13 +255,14 @@ static void note_keys(struct vm_share *share, const struct cluster *c, const str
 	_cleanup_name_list_ struct name_list keys = firewall_keys_of(vm, &groups);
 
 	share->keys = hv_xrealloc(share->keys, keys.count + groups.count + 1, sizeof(*share->keys));
-	share->n_keys = share->key_bits = 0;
+	share->n_keys = 0;
+	memset(share->key_bits, 0, sizeof(share->key_bits));
 	for (size_t i = 0; i < keys.count; i++)
 		share->keys[share->n_keys++] = key_hash(keys.at[i]);
 	for (size_t i = 0; i < groups.count; i++)
 		share->keys[share->n_keys++] = hash_of(groups.at[i]);
 	for (size_t i = 0; i < share->n_keys; i++)
-		share->key_bits |= bit_of(share->keys[i]);
+		set_bit(share->key_bits, share->keys[i]);
 }
 
 static size_t weight_of(ProtobufCBinaryData packed)
@@ -272,17 +293,21 @@ static size_t replace(struct firewall_shares *s, struct vm_share *share, const H
 	s->weight += weight_of(share->packed) - weight_of(was);
 	if (was.len)
 		firewall_shares_append(&to->gone, &to->n_gone, was);
+	else
+		free(was.data);
 	firewall_shares_append(&to->come, &to->n_come, is);
 	return was.len + is.len;
 }
 
 void firewall_shares_renew(struct firewall_shares *s, const struct cluster *c,
-			   const struct kept_cache *kept, Hv__HvFirewallChange *to)
+			   const struct kept_cache *kept, bool (*must_pause)(void),
+			   Hv__HvFirewallChange *to)
 {
 	const bool has_groups = cluster_firewall(c)->n_groups;
 
-	for (size_t made = 0, bytes = 0;
-	     s->n_stale && made < SHARES_A_TURN && bytes < SHARE_BYTES_MAX;) {
+	for (size_t made = 0, seen = 0, bytes = 0;
+	     s->n_stale && made < SHARES_A_TURN && bytes < SHARE_BYTES_MAX &&
+	     (++seen <= SHARES_AT_LEAST || !must_pause || !must_pause());) {
 		struct vm_share *share = s->stale[--s->n_stale];
 		const struct vm *vm = *share->uuid ? cluster_vm(c, share->uuid) : NULL;
 		_cleanup_message_ Hv__FilterShare *now = firewall_share(c, kept, share->uuid);
@@ -331,6 +356,19 @@ void firewall_shares_renew_groups(struct firewall_shares *s, const struct cluste
 bool firewall_shares_are_too_large(const struct firewall_shares *s)
 {
 	return s->weight > ALL_BYTES_MAX;
+}
+
+void firewall_shares_forget(struct firewall_shares *s)
+{
+	for (size_t i = 0; i < s->all.count; i++) {
+		struct vm_share *share = s->all.items[i];
+
+		share->packed.len = 0;
+		outdate(s, share);
+	}
+	s->weight = 0;
+	while (s->n_groups)
+		free(s->groups[--s->n_groups].name);
 }
 
 void firewall_shares_done(struct firewall_shares *s)

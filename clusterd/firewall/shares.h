@@ -30,13 +30,16 @@ void firewall_shares_look(struct firewall_shares *s, const struct cluster *c,
 			  const struct kept_cache *kept, bool settled);
 /* The caller knows that no VM's share has changed since the last look. */
 void firewall_shares_keep_up(struct firewall_shares *s, const struct cluster *c);
-/* Makes as many stale shares anew as a turn of the loop and a frame allow, and adds those that differ. */
+/* Makes as many stale shares anew as a turn of the loop and a frame allow, and adds those that differ. `must_pause` may be NULL. */
 void firewall_shares_renew(struct firewall_shares *s, const struct cluster *c,
-			   const struct kept_cache *kept, Hv__HvFirewallChange *to);
+			   const struct kept_cache *kept, bool (*must_pause)(void),
+			   Hv__HvFirewallChange *to);
 /* Adds the groups that differ from those of its last call. */
 void firewall_shares_renew_groups(struct firewall_shares *s, const struct cluster *c,
 				  Hv__HvFirewallChange *to);
 bool firewall_shares_are_too_large(const struct firewall_shares *s);
+/* hypervisord is to be sent all anew. */
+void firewall_shares_forget(struct firewall_shares *s);
 void firewall_shares_done(struct firewall_shares *s);
 
 #endif

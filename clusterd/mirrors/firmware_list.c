@@ -9,20 +9,18 @@
 
 #include <string.h>
 
-#define GATHER_US (100 * HV_US_PER_MS)
-#define WORK_A_TURN 512
 #define WORK_OF_READ 32 /* a comparison counts 1 */
 
 struct item {
 	char uuid[HV_UUID_LEN + 1];
 	uint8_t names[2][CONTENT_NAME_LEN]; /* of the XML and its changes; zero: not watched */
-	uint64_t pass;
-	Hv__FirmwareFiles *told; /* NULL: the VM has no local files */
-	bool lost_files;	 /* the VM had local files, and tpm=on may bring them back */
+	Hv__FirmwareFiles *told;	    /* NULL: the VM has no local files */
+	bool lost_files; /* the VM had local files, and tpm=on may bring them back */
 };
 
 struct turn {
 	struct firmware_list *l;
+	const struct cluster *c;
 	firmware_list_send send;
 	void *user;
 	hv_node_id self;
@@ -70,7 +68,6 @@ static struct item *item_of(struct firmware_list *l, const char *uuid)
 		memcpy(it->uuid, uuid, sizeof(it->uuid));
 		set_add(&l->items, it);
 	}
-	it->pass = l->pass;
 	return it;
 }
 
@@ -111,48 +108,54 @@ static size_t compare(const struct turn *t, const struct cluster *c, const struc
 	return WORK_OF_READ;
 }
 
-static void drop_gone(const struct turn *t, const struct cluster *c)
+static void drop(const struct turn *t, struct item *it)
 {
-	for (size_t i = t->l->items.count; i-- > 0;) {
-		struct item *it = t->l->items.items[i];
-		_cleanup_message_ Hv__FirmwareFiles *told = NULL;
+	_cleanup_message_ Hv__FirmwareFiles *told = steal_ptr(it->told);
 
-		if (it->pass == t->l->pass || cluster_vm(c, it->uuid))
-			continue;
-		told = steal_ptr(it->told);
-		if (told || it->lost_files) {
-			it->lost_files = false;
-			tell(t, it);
-		}
-		set_remove(&t->l->items, it);
-		free(it);
+	if (told || it->lost_files) {
+		it->lost_files = false;
+		tell(t, it);
 	}
+	set_remove(&t->l->items, it);
+	free(it);
+}
+
+static void drop_gone(const struct turn *t)
+{
+	for (size_t i = t->l->items.count; t->l->items.count > cluster_vm_count(t->c) && i-- > 0;) {
+		struct item *it = t->l->items.items[i];
+
+		if (!cluster_vm(t->c, it->uuid))
+			drop(t, it);
+	}
+}
+
+static size_t look(void *user, const char *uuid, const struct vm *vm)
+{
+	const struct turn *t = user;
+	struct item *it = vm ? NULL : set_find(&t->l->items, uuid);
+
+	if (it)
+		drop(t, it);
+	return vm ? compare(t, t->c, vm) : 1;
 }
 
 uint64_t firmware_list_reconcile(struct firmware_list *l, const struct cluster *c, hv_node_id self,
 				 uint64_t now_us, firmware_list_send send, void *user)
 {
-	const struct turn t = {l, send, user, self};
+	struct turn t = {l, c, send, user, self};
+	uint64_t storages = cluster_feature(c);
 
-	if (!l->pass)
+	if (!l->follower.passes)
 		set_init(&l->items, item_cmp);
-	if (!l->at) {
-		if (l->pass && l->index == cluster_index(c))
-			return 0;
-		if (now_us < l->due_us)
-			return l->due_us;
-		l->index = cluster_index(c);
-		l->pass++;
-	}
-	for (size_t work = 0; l->at < cluster_vm_count(c); l->at++) {
-		if (work >= WORK_A_TURN)
-			return now_us + 1;
-		work += compare(&t, c, cluster_vm_at(c, l->at));
-	}
-	drop_gone(&t, c);
-	l->at = 0;
-	l->due_us = now_us + GATHER_US;
-	return l->index == cluster_index(c) ? 0 : l->due_us;
+	for (size_t i = 0; i < cluster_storage_count(c); i++)
+		storages += cluster_storage_at(c, i)->hash;
+	l->follower.again |= storages != l->storages;
+	l->storages = storages;
+	if (!vm_follow(&l->follower, c, look, &t))
+		return now_us + 1;
+	drop_gone(&t);
+	return 0;
 }
 
 void firmware_list_done(struct firmware_list *l)

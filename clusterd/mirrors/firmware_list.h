@@ -3,12 +3,12 @@
  * firmware_list.h - tells hypervisord which VMs have NVRAM or TPM state on the hosts' own disks
  * (hypervisor/running/firmware_watch.h).
  *
- * Level-triggered. After a change of the state all VMs are compared with what was told, a few
- * hundred in each turn of the main loop.
+ * Level-triggered. A VM is compared with what was told when it changes, and all are when a storage does.
  */
 #ifndef HV_CLUSTERD_MIRRORS_FIRMWARE_LIST_H
 #define HV_CLUSTERD_MIRRORS_FIRMWARE_LIST_H
 
+#include "clusterd/mirrors/vm_follower.h"
 #include "proto/hypervisor.pb-c.h"
 #include "resource/state/cluster.h"
 #include "resource/state/set.h"
@@ -16,9 +16,8 @@
 /* Begins zeroed. */
 struct firmware_list {
 	struct set items;
-	uint64_t index; /* of the state when the pass began */
-	uint64_t pass, due_us;
-	size_t at; /* the next VM; 0: no pass is under way */
+	struct vm_follower follower;
+	uint64_t storages; /* their hash */
 };
 
 typedef void (*firmware_list_send)(void *user, const Hv__HvRequest *req);

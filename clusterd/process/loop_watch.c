@@ -7,6 +7,8 @@
 #include <dlfcn.h>
 #include <sys/epoll.h>
 
+/* The rest of a turn is for the step under way, and for what cannot wait. */
+#define SPENT_US (LOOP_TURN_MAX_US / 5)
 #define WORTH_A_WARNING_US (250 * HV_US_PER_MS)
 
 typedef int (*epoll_wait_fn)(int fd, struct epoll_event *events, int max, int timeout_ms);
@@ -48,6 +50,12 @@ void loop_watch_start(void)
 const struct loop_turns *loop_watch_turns(void)
 {
 	return &turns;
+}
+
+bool loop_watch_is_spent(void)
+{
+	return watched && mono_us() - began_us > SPENT_US &&
+	       clock_us(CLOCK_THREAD_CPUTIME_ID) - began_cpu_us > SPENT_US;
 }
 
 __attribute__((visibility("default"))) int epoll_wait(int fd, struct epoll_event *events, int max,

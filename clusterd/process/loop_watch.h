@@ -5,7 +5,7 @@
  * A *turn* is all that the loop does between two waits for events. While it lasts, this host
  * answers nobody: no message of the others, no client, no watchdog. At the limits that are stated
  * for the cluster no turn may take longer than LOOP_TURN_MAX_US; a turn that is much longer is
- * logged.
+ * logged. The start, which reads the stored state before the loop serves anything, is no turn.
  *
  * libqb's loop has no hook for it. So this file defines epoll_wait(), by which that loop waits, and
  * calls the C library's from there.
@@ -28,5 +28,7 @@ struct loop_turns {
 /* Measures the turns of the calling thread from now on. */
 void loop_watch_start(void);
 const struct loop_turns *loop_watch_turns(void);
+/* Has this turn used so much processor time that work which can wait should? False without a watch. */
+bool loop_watch_is_spent(void);
 
 #endif

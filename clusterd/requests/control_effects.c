@@ -6,8 +6,10 @@
  */
 #include "clusterd/effects/shown.h"
 #include "clusterd/effects/trial_nics.h"
+#include "clusterd/firewall/vm_finder.h"
 #include "clusterd/requests/command_plan.h"
 #include "clusterd/requests/control_priv.h"
+#include "clusterd/requests/kept_cache.h"
 #include "clusterd/requests/time_budget.h"
 #include "proto/message.h"
 #include "resource/effects/comparison.h"
@@ -110,18 +112,34 @@ static void carry_out(struct tried_command *t, const struct view *v)
 	control_command(t->ctl, t->client, v, cmd);
 }
 
-static void on_tried(void *user, Hv__ForecastAnswer *a, const char *failure)
+/* In a later turn of the loop. */
+static void resume(struct tried_command *t,
+		   void (*step)(struct tried_command *t, const struct view *v))
 {
-	struct tried_command *t = user;
 	struct control *ctl = t->ctl;
 	_cleanup_free_ char *actor = hv_xstrdup(t->actor);
 	_cleanup_rights_ struct rights rights = {0};
 	struct view v;
 
+	if (!control_view(ctl, t->client, &v))
+		return;
+	v.actor = actor;
+	control_token_rights(ctl, t->client, &v, &rights);
+	if (v.current)
+		step(t, &v);
+	else
+		control_refuse_not_current(ctl, t->client, &v);
+	control_arm_timer(ctl);
+}
+
+static void on_tried(void *user, Hv__ForecastAnswer *a, const char *failure)
+{
+	struct tried_command *t = user;
+
 	t->job = NULL;
 	end_trial(t);
 	t->failed = !a;
-	budget_charge(&ctl->trials_paid_us, t->since_us);
+	budget_charge(&t->ctl->trials_paid_us, t->since_us);
 	if (a) {
 		t->effects->effects = steal_ptr(a->trial->effects->effects);
 		t->effects->n_effects = a->trial->effects->n_effects;
@@ -129,15 +147,7 @@ static void on_tried(void *user, Hv__ForecastAnswer *a, const char *failure)
 	} else {
 		effects_not_computed(t->effects, t->topics);
 	}
-	if (!control_view(ctl, t->client, &v))
-		return;
-	v.actor = actor;
-	control_token_rights(ctl, t->client, &v, &rights);
-	if (v.current)
-		carry_out(t, &v);
-	else
-		control_refuse_not_current(ctl, t->client, &v);
-	control_arm_timer(ctl);
+	resume(t, carry_out);
 }
 
 static void on_late(void *user)
@@ -168,7 +178,7 @@ static bool begin_trial(struct tried_command *t, const struct view *v)
 	trial->proposer = v->self;
 	trial->now_us = v->now_us;
 	trial->topics = t->topics;
-	if (effects_excerpt(v->c, item->command, t->topics, &excerpt))
+	if (effects_excerpt(v->c, item->command, t->topics, vm_finder_find, &excerpt))
 		order.excerpt = &excerpt;
 	trial_nics_add(v->c, order.excerpt, trial);
 	q.limit_ms = 2 * TRIAL_WAIT_MS; /* on_late() comes first */
@@ -193,23 +203,39 @@ static bool is_beyond_budget(const struct tried_command *t, const struct view *v
 	       !budget_affords(t->ctl->trials_paid_us);
 }
 
-void control_effects_command(struct control *ctl, uint64_t client, const struct view *v,
-			     Hv__ControlRequest *req)
+/* After a start clusterd reads all definitions over many turns. These commands would read the rest in one. */
+static bool waits_for_definitions(const struct cluster *c, const Hv__Command *cmd)
 {
-	struct tried_command *t = hv_xcalloc(1, sizeof(*t));
+	static const Hv__Command__BodyCase readers[] = {
+	    HV__COMMAND__BODY_VM_ADD,	    HV__COMMAND__BODY_VM_TASK,
+	    HV__COMMAND__BODY_VM_SET,	    HV__COMMAND__BODY_NIC_GUARD,
+	    HV__COMMAND__BODY_FIREWALL_SET, HV__COMMAND__BODY_FIREWALL_REMOVE,
+	    HV__COMMAND__BODY_NETWORK_ADD,  HV__COMMAND__BODY_PROJECT_ASSIGN};
 
-	*t = (struct tried_command){.next = ctl->tried,
-				    .ctl = ctl,
-				    .client = client,
-				    .since_us = mono_us(),
-				    .actor = hv_xstrdup(v->actor),
-				    .watches_protection = req->watch_protection,
-				    .asks_first =
-					req->can_confirm &&
-					strcmp(cluster_setting(v->c, "confirm_effects"), "on") == 0,
-				    .effects = MESSAGE_NEW(effects)};
-	t->command = steal_ptr(req->command);
-	ctl->tried = t;
+	for (size_t i = 0; kept_cache_main()->must_pause && i < ARRAY_SIZE(readers); i++)
+		if (cmd->body_case == readers[i])
+			return !kept_cache_fill(kept_cache_main(), c);
+	return false;
+}
+
+static void try_when_read(struct tried_command *t, const struct view *v);
+
+static void on_read_more(void *user)
+{
+	struct tried_command *t = user;
+
+	t->timer = 0;
+	resume(t, try_when_read);
+}
+
+static void try_when_read(struct tried_command *t, const struct view *v)
+{
+	if (waits_for_definitions(v->c, t->command)) {
+		qb_loop_timer_add(t->ctl->loop, QB_LOOP_LOW, QB_TIME_NS_IN_MSEC, t, on_read_more,
+				  &t->timer);
+		return;
+	}
+	t->since_us = mono_us();
 	t->topics = effects_beyond(v->c, t->command);
 	if (is_beyond_budget(t, v) || control_unknown_topics(v, t->command)) {
 		effects_not_computed(t->effects, t->topics);
@@ -218,5 +244,24 @@ void control_effects_command(struct control *ctl, uint64_t client, const struct 
 	if (!t->topics)
 		carry_out(t, v);
 	else if (!begin_trial(t, v))
-		control_effects_drop(ctl, client);
+		control_effects_drop(t->ctl, t->client);
+}
+
+void control_effects_command(struct control *ctl, uint64_t client, const struct view *v,
+			     Hv__ControlRequest *req)
+{
+	struct tried_command *t = hv_xcalloc(1, sizeof(*t));
+
+	*t = (struct tried_command){.next = ctl->tried,
+				    .ctl = ctl,
+				    .client = client,
+				    .actor = hv_xstrdup(v->actor),
+				    .watches_protection = req->watch_protection,
+				    .asks_first =
+					req->can_confirm &&
+					strcmp(cluster_setting(v->c, "confirm_effects"), "on") == 0,
+				    .effects = MESSAGE_NEW(effects)};
+	t->command = steal_ptr(req->command);
+	ctl->tried = t;
+	try_when_read(t, v);
 }

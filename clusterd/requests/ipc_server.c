@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/ipc_server.h"
 
+#include "clusterd/process/loop_watch.h"
 #include "proto/ipc.h"
 #include "proto/wire.h"
 
@@ -13,6 +14,7 @@
 #include <unistd.h>
 
 #define BACKLOG 512
+#define PUT_OFF_MAX 8 /* turns, for one request */
 
 struct connection {
 	uint64_t id;
@@ -20,6 +22,7 @@ struct connection {
 	int fd;
 	struct peer peer;
 	bool outstanding;
+	unsigned put_off;
 };
 
 struct listener {
@@ -64,21 +67,20 @@ static void disconnect(struct connection *c)
 	free(c);
 }
 
-static int32_t on_readable(int32_t fd, int32_t revents, void *user)
+static void read_request(struct connection *c)
 {
-	struct connection *c = user;
 	struct ipc_server *s = c->server;
 	size_t max =
 		   c->peer.uid == 0 || c->peer.worker ? HV_IPC_MAX : IPC_SERVER_UNPRIVILEGED_BYTES,
 	       len;
-	ssize_t n = recv(fd, s->frame, max, MSG_TRUNC); /* the packet's whole length */
+	ssize_t n = recv(c->fd, s->frame, max, MSG_TRUNC); /* the packet's whole length */
 	const uint8_t *payload;
 
 	if (n < 0 && (errno == EAGAIN || errno == EINTR))
-		return 0;
+		return;
 	if (n <= 0 || c->outstanding) {
 		disconnect(c);
-		return 0;
+		return;
 	}
 	c->outstanding = true;
 	if ((size_t)n > HV_IPC_MAX)
@@ -92,6 +94,17 @@ static int32_t on_readable(int32_t fd, int32_t revents, void *user)
 				 "the request is truncated or damaged");
 	else
 		s->ops.request(s->user, c->id, &c->peer, payload, len);
+}
+
+/* A turn that is spent leaves the request in the socket, for the next. */
+static int32_t on_readable(int32_t fd _unused_, int32_t revents, void *user)
+{
+	struct connection *c = user;
+
+	if (loop_watch_is_spent() && c->put_off++ < PUT_OFF_MAX)
+		return 0;
+	c->put_off = 0;
+	read_request(c);
 	return 0;
 }
 

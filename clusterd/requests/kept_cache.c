@@ -10,6 +10,7 @@
 #include "hypervisor/definition/given_addresses.h"
 #include "proto/message.h"
 #include "proto/volume_name.h"
+#include "resource/state/cluster_priv.h"
 #include "resource/state/nic_guards.h"
 #include "resource/state/record.h"
 #include "resource/state/vm_news.h"
@@ -352,11 +353,17 @@ static void begin(struct kept_cache *cache)
 	cache->leases = lease_index_new();
 }
 
+/* Goes on where it has paused. Only a whole round without a pause ends it, since VMs change meanwhile. */
 static bool read_all(struct kept_cache *cache, const struct cluster *c)
 {
-	for (size_t i = 0, reads = 0; i < cluster_vm_count(c); i++)
-		if (read_vm(cache, cluster_vm_at(c, i)) && ++reads > READS_A_TURN)
+	const size_t count = cluster_vm_count(c);
+
+	for (size_t n = 0, reads = 0; n < count; n++) {
+		cache->next = (cache->next + 1) % count;
+		if (read_vm(cache, c->by_uuid.items[cache->next]) &&
+		    (++reads > READS_A_TURN || (cache->must_pause && cache->must_pause())))
 			return false;
+	}
 	for (size_t i = cache->vms.count; i-- > 0 && cache->vms.count > cluster_vm_count(c);)
 		if (!cluster_vm(c, ((struct kept_vm *)cache->vms.items[i])->uuid))
 			forget_vm(cache, cache->vms.items[i]);

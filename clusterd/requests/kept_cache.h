@@ -21,10 +21,12 @@ struct kept_cache {
 	struct set uses; /* by key, then by the VM's name */
 	uint64_t stamp;	 /* vm_news_stamp() of the state that was read in full */
 	bool whole;
+	size_t next;	       /* until it is whole: the VM behind which reading goes on */
 	uint64_t nics_stamp;   /* changes with the NICs of any VM that was read */
 	uint64_t leases_stamp; /* likewise with its project and its addresses from subnets */
 	struct kept_records *records;
 	struct lease_index *leases;
+	bool (*must_pause)(void); /* has the turn had enough of work on all VMs? May be NULL */
 };
 
 /* The daemon's own. Main thread only. */

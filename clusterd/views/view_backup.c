@@ -2,6 +2,7 @@
 /* Backups of VMs: targets, jobs, and what each VM has. */
 #include "base/plural.h"
 #include "clusterd/grants/sight.h"
+#include "clusterd/requests/kept_cache.h"
 #include "clusterd/views/view_backup_runs.h"
 #include "clusterd/views/view_items.h"
 #include "proto/configuration_id.h"
@@ -259,6 +260,13 @@ void view_backup_op(const struct view *v, const struct operation *op, Hv__OpInfo
 
 /* ---- lists */
 
+/* Each VM is compared with each job, so a page may also end with the loop's turn. */
+static bool page_is_full(const struct view *v, size_t count)
+{
+	return count == VIEW_LIST_LIMIT || (count >= VIEW_LIST_LIMIT / 8 && v->kept &&
+					    v->kept->must_pause && v->kept->must_pause());
+}
+
 enum hv_rc view_backup_status(const struct view *v, const Hv__BackupStatusRequest *req,
 			      Hv__ControlResponse *r)
 {
@@ -278,7 +286,7 @@ enum hv_rc view_backup_status(const struct view *v, const Hv__BackupStatusReques
 	for (size_t i = cluster_vm_lower_bound(v->c, req ? req->after : "");
 	     i < cluster_vm_count(v->c) && !list->more; i++)
 		if (sight_has_vm(v, cluster_vm_at(v->c, i)))
-			list->more = list->n_vms == VIEW_LIST_LIMIT ||
+			list->more = page_is_full(v, list->n_vms) ||
 				     !view_add(&budget, &list->vms, &list->n_vms,
 					       view_vm_backups(v, cluster_vm_at(v->c, i)));
 	return HV_OK;

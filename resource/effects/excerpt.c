@@ -4,6 +4,7 @@
 #include "proto/tags.h"
 #include "resource/controller/vm/tagging.h"
 #include "resource/effects/comparison.h"
+#include "resource/state/cluster_priv.h"
 #include "resource/state/firewall.h"
 
 #define IS(BODY) (cmd->body_case == HV__COMMAND__BODY_##BODY)
@@ -14,15 +15,20 @@ struct search {
 	const struct cluster *c;
 	struct excerpt *found;
 	struct name_list keys; /* "tag:app" or "group:db", which VMs may get or lose */
-	struct name_list tags, projects, groups; /* a VM with one of these is concerned */
+	struct vm_labels wanted;
 };
+
+void vm_labels_done(struct vm_labels *l)
+{
+	name_list_done(&l->tags);
+	name_list_done(&l->projects);
+	name_list_done(&l->groups);
+}
 
 static void search_done(struct search *s)
 {
 	name_list_done(&s->keys);
-	name_list_done(&s->tags);
-	name_list_done(&s->projects);
-	name_list_done(&s->groups);
+	vm_labels_done(&s->wanted);
 }
 
 static void add_all(struct name_list *to, char *const *names, size_t count)
@@ -69,12 +75,12 @@ static void want_members(struct search *s, const char *group)
 {
 	const struct firewall_group *g = cluster_firewall_group(s->c, group);
 
-	name_list_add(&s->groups, group);
+	name_list_add(&s->wanted.groups, group);
 	name_list_add(&s->found->groups, group);
 	if (!g)
 		return;
-	add_all(&s->tags, g->tags, g->n_tags);
-	add_all(&s->projects, g->projects, g->n_projects);
+	add_all(&s->wanted.tags, g->tags, g->n_tags);
+	add_all(&s->wanted.projects, g->projects, g->n_projects);
 }
 
 /* ---- where the search begins */
@@ -103,8 +109,8 @@ static void begin_with_group(struct search *s, const char *group, const Hv__Fire
 	take_vms_of(s, added);
 	if (!added)
 		return;
-	add_all(&s->tags, added->tags, added->n_tags);
-	add_all(&s->projects, added->projects, added->n_projects);
+	add_all(&s->wanted.tags, added->tags, added->n_tags);
+	add_all(&s->wanted.projects, added->projects, added->n_projects);
 }
 
 static bool begin(struct search *s, const Hv__Command *cmd)
@@ -132,20 +138,22 @@ static bool begin(struct search *s, const Hv__Command *cmd)
 
 static bool is_wanted(const struct search *s, const struct vm *vm)
 {
-	if (s->projects.count && vm->project && name_list_has(&s->projects, vm->project))
+	if (s->wanted.projects.count && vm->project &&
+	    name_list_has(&s->wanted.projects, vm->project))
 		return true;
-	EACH_TAG (tag, s->tags.count ? vm->tags : NULL)
-		if (name_list_has(&s->tags, tag))
+	EACH_TAG (tag, s->wanted.tags.count ? vm->tags : NULL)
+		if (name_list_has(&s->wanted.tags, tag))
 			return true;
-	for (size_t i = 0; vm->firewall.groups && i < s->groups.count; i++)
-		if (firewall_is_named(s->groups.at[i], vm))
+	for (size_t i = 0; vm->firewall.groups && i < s->wanted.groups.count; i++)
+		if (firewall_is_named(s->wanted.groups.at[i], vm))
 			return true;
 	return false;
 }
 
 /* The brain goes on with the work under way, and needs its VMs. False: they are too many. */
-static bool take_members_and_busy_vms(struct search *s)
+static bool take_members_and_busy_vms(struct search *s, vm_finder find)
 {
+	_cleanup_(set_done) struct set likely = find(s->c, &s->wanted);
 	const size_t count = cluster_vm_count(s->c);
 
 	for (size_t i = 0; i < cluster_op_count(s->c); i++) {
@@ -154,12 +162,11 @@ static bool take_members_and_busy_vms(struct search *s)
 		if (op->state == OP_RUNNING && op->vm)
 			take_vm(s, cluster_vm(s->c, op->vm));
 	}
-	for (size_t i = 0; i < count && s->found->vms.count <= count / LARGEST_PART + 1; i++) {
-		const struct vm *vm = cluster_vm_at(s->c, i);
-
-		if (vm->task || vm->held_by_task || is_wanted(s, vm))
-			take_vm(s, vm);
-	}
+	for (size_t i = 0; i < s->c->tasks.count; i++)
+		take_vm(s, s->c->tasks.items[i]);
+	for (size_t i = 0; i < likely.count && s->found->vms.count <= count / LARGEST_PART + 1; i++)
+		if (is_wanted(s, likely.items[i]))
+			take_vm(s, likely.items[i]);
 	return s->found->vms.count <= count / LARGEST_PART + 1;
 }
 
@@ -201,7 +208,7 @@ static int by_name(const void *a, const void *b)
 }
 
 bool effects_excerpt(const struct cluster *c, const Hv__Command *cmd, uint32_t topics,
-		     struct excerpt *ret)
+		     vm_finder find, struct excerpt *ret)
 {
 	const struct set *uses = &cluster_firewall(c)->uses;
 	_cleanup_(search_done) struct search s = {.c = c, .found = ret};
@@ -216,7 +223,7 @@ bool effects_excerpt(const struct cluster *c, const Hv__Command *cmd, uint32_t t
 		if (use->how != FIREWALL_SELECTS && has_key(&s, use))
 			want_members(&s, use->group->name);
 	}
-	if (!take_members_and_busy_vms(&s)) {
+	if (!take_members_and_busy_vms(&s, find)) {
 		excerpt_done(ret);
 		return false;
 	}

@@ -2,9 +2,12 @@
 /* The laws of work that follows the change: it gives what the same work on everything gives, and leaves the rest alone. */
 #include "clusterd/effects/trial_nics.h"
 #include "clusterd/firewall/mirror.h"
+#include "clusterd/firewall/vm_finder.h"
+#include "clusterd/mirrors/vm_follower.h"
 #include "clusterd/network/dhcp_message.h"
 #include "hypervisor/firewall/record.h"
 #include "proto/vmfiles.pb-c.h"
+#include "proto/tags.h"
 #include "resource/effects/excerpt.h"
 #include "resource/state/nic_addresses.h"
 #include "tests/unit/firewall_world.h"
@@ -78,6 +81,7 @@ static void end(void)
 	message_freep(&record);
 	firewall_mirror_forget(&mirror);
 	kept_cache_done(kept_cache_main());
+	vm_finder_done();
 	free_world();
 }
 
@@ -317,6 +321,32 @@ Test(changes, among_many_a_large_one_takes_several_turns_and_counts_at_once)
 	cr_expect(catches_up());
 }
 
+static bool sometimes(void)
+{
+	return !PICK(4);
+}
+
+Test(changes, turns_that_end_early_miss_no_vm_that_changes_meanwhile)
+{
+	_cleanup_(kept_cache_done) struct kept_cache fresh = {0};
+	unsigned turns = 0;
+
+	add_many();
+	kept_cache_done(kept_cache_main());
+	kept_cache_main()->must_pause = sometimes;
+	for (; !kept_cache_main()->whole; turns++) {
+		turn();
+		change_something_else();
+	}
+	cr_expect(turns > 20, "%u", turns);
+	cr_expect(catches_up());
+	while (!kept_cache_fill(&fresh, w->c))
+		continue;
+	cr_expect(fresh.vms.count == kept_cache_main()->vms.count &&
+		  fresh.nics_stamp == kept_cache_main()->nics_stamp &&
+		  fresh.leases_stamp == kept_cache_main()->leases_stamp);
+}
+
 Test(changes, a_vm_that_came_before_the_first_group_can_be_a_peer)
 {
 	cr_assert(catches_up());
@@ -340,6 +370,67 @@ Test(changes, a_malformed_share_changes_nothing)
 
 	cr_expect(!firewall_change_apply(record->wanted, &change, &news));
 	cr_expect(catches_up());
+}
+
+/* ---- a follower of the VMs */
+
+static uint64_t hashes_shown[300];
+
+static size_t note_hash(void *user _unused_, const char *uuid _unused_, const struct vm *one)
+{
+	if (one)
+		hashes_shown[strtoul(one->name + strlen("vm"), NULL, 10)] = one->hash;
+	return FOLLOWER_WORK_A_CALL / 50;
+}
+
+Test(changes, a_follower_has_seen_each_vm_as_it_is_also_after_too_many_changes)
+{
+	struct vm_follower f = {0};
+
+	add_many();
+	for (unsigned step = 0; step < 30; step++) {
+		/* A call's work ends within 100 changes, and the state forgets some of 400. */
+		for (unsigned n = step % 10 == 8 ? 100 : step % 10 == 9 ? 400 : 3; n > 0; n--)
+			put(numbered(PICK(300)), "tags", random_tag());
+		while (!vm_follow(&f, w->c, note_hash, NULL))
+			change_something_else();
+		for (size_t i = 0; i < ARRAY_SIZE(hashes_shown); i++) {
+			const struct vm *one = cluster_vm_by_name(w->c, numbered((unsigned)i));
+
+			cr_assert(!one || one->hash == hashes_shown[i], "step %u, vm%zu", step, i);
+		}
+	}
+	cr_expect(f.passes > 3 && f.passes <= 7, "%u", (unsigned)f.passes);
+}
+
+Test(changes, the_finder_misses_no_vm_and_finds_few_in_vain)
+{
+	size_t wanted = 0, found = 0;
+
+	add_many();
+	for (unsigned step = 0; step < steps(); step++) {
+		_cleanup_message_ Hv__Command *cmd = random_command();
+		_cleanup_(vm_labels_done) struct vm_labels l = {0};
+		_cleanup_(set_done) struct set vms = {0};
+
+		sent(cmd->body_case, cmd->vm_start);
+		change_something_else();
+		name_list_add(&l.tags, random_tag());
+		name_list_add(&l.projects, "blue");
+		name_list_add(&l.groups, random_group());
+		vms = vm_finder_find(w->c, &l);
+		for (size_t i = 0; i < cluster_vm_count(w->c); i++) {
+			const struct vm *one = cluster_vm_at(w->c, i);
+			const bool has = tags_have(one->tags, l.tags.at[0]) ||
+					 firewall_is_named(l.groups.at[0], one) ||
+					 (one->project && strcmp(one->project, "blue") == 0);
+
+			cr_assert(!has || set_find(&vms, one), "step %u: %s", step, one->name);
+			wanted += has;
+		}
+		found += step ? vms.count : 0;
+	}
+	cr_expect(wanted > steps() && found < 2 * wanted, "%zu for %zu", found, wanted);
 }
 
 /* ---- DHCP's leases */
@@ -497,7 +588,8 @@ Test(changes, an_excerpt_has_the_effects_of_a_new_vm)
 	cmd.vm_add->n_attributes = 1;
 	cmd.vm_add->started = false;
 
-	cr_assert(effects_excerpt(w->c, &cmd, effects_beyond(w->c, &cmd), &e) && !e.vms.count);
+	cr_assert(effects_excerpt(w->c, &cmd, effects_beyond(w->c, &cmd), vm_finder_find, &e) &&
+		  !e.vms.count);
 	whole = effects_on(NULL, &cmd, ~TOPIC(PROTECTION));
 	part = effects_on(&e, &cmd, effects_beyond(w->c, &cmd));
 	cr_expect(strstr(whole, "stays OPEN") && strcmp(whole, part) == 0, "%s", part);
@@ -530,7 +622,7 @@ Test(changes, an_excerpt_has_the_original_of_a_clone_that_is_being_made)
 	task.new_uuid = true;
 	begin_task(task, &((Hv__VmFiles)HV__VM_FILES__INIT).base);
 
-	cr_assert(effects_excerpt(w->c, &cmd, effects_beyond(w->c, &cmd), &e));
+	cr_assert(effects_excerpt(w->c, &cmd, effects_beyond(w->c, &cmd), vm_finder_find, &e));
 	cr_expect(set_find(&e.vms, vm(w, "vm0")));
 	part = effects_on(&e, &cmd, effects_beyond(w->c, &cmd));
 	cr_expect(part && *part);
@@ -546,7 +638,7 @@ Test(changes, an_excerpt_has_the_effects_of_the_whole_state)
 		_cleanup_free_ char *whole = NULL, *part = NULL;
 
 		message_set(&cmd->actor, "root@host1");
-		if (effects_excerpt(w->c, cmd, effects_beyond(w->c, cmd), &e)) {
+		if (effects_excerpt(w->c, cmd, effects_beyond(w->c, cmd), vm_finder_find, &e)) {
 			whole = effects_on(NULL, cmd, ~TOPIC(PROTECTION));
 			part = effects_on(&e, cmd, effects_beyond(w->c, cmd) | TOPIC(FIREWALL));
 			cr_assert(!whole || (part && strcmp(whole, part) == 0),
