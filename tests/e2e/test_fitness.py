@@ -5,6 +5,7 @@ import json
 
 import pytest
 
+from api import Api
 from labkit import PATIENCE, Cluster, LabError, wait_until
 
 pytestmark = pytest.mark.hosts(3)
@@ -137,6 +138,12 @@ def test_a_dry_run_looks_at_the_disks_afresh(lab, cluster, damage):
     assert_cannot_move(cluster, "db", cause)
     cluster.run("vm", "stop", "db", "--force", "--wait")
     assert cause in effects(cluster, "vm", "start", "db")["vm-cannot-start"]
+
+    cluster.run("project", "add", "red")
+    cluster.run("project", "assign", "red", "db")
+    api = Api(cluster)
+    member = api.client(api.token("ann", "operator", "--project", "red"))
+    assert "VM db cannot start" in member.post("/v1/run", {"words": ["vm", "start", "db", "--dry-run"]}).json()["output"]
 
     # Now the hosts' verdicts know it, and the real command tries a host all the same.
     wait_until(lambda: cluster.run("vm", "explain", "db").stdout.count(cause) >= 2, PATIENCE, "both verdicts")

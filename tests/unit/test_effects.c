@@ -291,7 +291,7 @@ static const char *try_start_that_fails_on(const char *const *hosts)
 	for (; *hosts; hosts++)
 		move_obstacles_add(found->starts, "db", *hosts, "its disk is shut");
 	start.name = "db";
-	start.node = "host3";
+	start.node = "host2";
 	findings = found;
 	lines = TRIED(VM_START, &start);
 	findings = NULL;
@@ -302,8 +302,8 @@ Test(effects, a_start_fails_where_a_host_has_found_an_obstacle)
 {
 	vm_add(w, "db", 64, 0, false);
 	cr_expect_str_eq(try_start_that_fails_on((const char *[]){"host1", NULL}),
-			 "VM db starts on host3\n");
-	expect_line(try_start_that_fails_on((const char *[]){"host3", NULL}),
-		    ": its start fails on host3, where its disk is shut\n");
+			 "VM db starts on host2\n");
+	expect_line(try_start_that_fails_on((const char *[]){"host2", NULL}),
+		    ": its start fails on host2, where its disk is shut\n");
 	expect_line(try_start_that_fails_on((const char *[]){"", NULL}), "! VM db cannot start: ");
 }
