@@ -20,7 +20,7 @@
 	2 /* in a row: one look may fall between QEMU's change of a file and libvirt's note */
 
 struct disk {
-	char *path, *target;
+	char *path, *target;	    /* `path` as QEMU has opened it */
 	struct file_identity named; /* by the latest answer; inode 0: it is no regular file */
 	int descriptor;		    /* by which QEMU had it last; -1: not known */
 	bool asked, answered;	    /* in this look */
@@ -50,7 +50,6 @@ static void forget_disks(struct guest *g)
 	g->n_disks = 0;
 }
 
-/* QEMU has a disk of a shared LUN as a device, which nobody replaces. */
 static void read_disks(struct guest *g, const char *xml)
 {
 	_cleanup_kept_ struct kept_list kept = {0};
@@ -62,9 +61,8 @@ static void read_disks(struct guest *g, const char *xml)
 	for (size_t i = 0; i < kept.count; i++) {
 		const struct kept *k = &kept.at[i];
 
-		if (k->kind == KEPT_DISK && k->use == KEPT_OWN && *k->path == '/' && !k->device &&
-		    !guest_path_differs(k->path))
-			g->disks[g->n_disks++] = (struct disk){.path = hv_xstrdup(k->path),
+		if (k->kind == KEPT_DISK && k->use == KEPT_OWN && *k->path == '/' && !k->device)
+			g->disks[g->n_disks++] = (struct disk){.path = guest_path_of(k->path),
 							       .target = hv_xstrdup(k->target),
 							       .descriptor = -1};
 	}
@@ -183,7 +181,7 @@ static void follow(struct guest *g)
 	if (pid != g->pid)
 		g->findings = 0;
 	if (pid != g->pid || stamp != g->stamp) {
-		xml = pid ? guest_xml_to_files(qemu_proc_status_xml(g->name)) : NULL;
+		xml = pid ? qemu_proc_status_xml(g->name) : NULL;
 		read_disks(g, xml);
 	}
 	g->pid = pid;
