@@ -9,7 +9,7 @@ static bool yields_to_namesake(const struct cluster *c, const struct kept_cache 
 			       const struct network *net, const struct indexed_lease *l)
 {
 	const struct vm *namesake =
-	    l->is_namesake ? NULL : cluster_vm_by_name(c, l->message->host_name);
+	    l->is_namesake ? NULL : cluster_vm_by_name(c, l->message.host_name);
 	const struct xpath_values *bridges = namesake && (l->has_project || !namesake->project)
 						 ? kept_cache_bridges(kept, namesake)
 						 : NULL;
@@ -28,7 +28,7 @@ static size_t winner_of(const struct cluster *c, const struct kept_cache *kept,
 	for (size_t i = 0; i < count; i++)
 		admits_projects &= rivals[i]->has_project || rivals[i]->is_namesake;
 	for (size_t i = 0; i < count; i++)
-		if (rivals[i]->bridge && strcmp(rivals[i]->bridge, net->bridge) == 0 &&
+		if (strcmp(rivals[i]->bridge, net->bridge) == 0 &&
 		    (admits_projects || !rivals[i]->has_project) &&
 		    !yields_to_namesake(c, kept, net, rivals[i]))
 			return i;
@@ -47,14 +47,14 @@ static void add_leases(const struct cluster *c, const struct kept_cache *kept,
 	to->leases = hv_xrealloc(NULL, to->n_leases + 1, sizeof(void *) + sizeof(*leases));
 	leases = (Hv__DhcpLease *)(to->leases + to->n_leases);
 	for (size_t first = 0, end = 1; first < to->n_leases; first = end++) {
-		const char *label = all[first]->message->host_name;
+		const char *label = all[first]->message.host_name;
 		size_t winner;
 
-		while (end < to->n_leases && strcmp(all[end]->message->host_name, label) == 0)
+		while (end < to->n_leases && strcmp(all[end]->message.host_name, label) == 0)
 			end++;
 		winner = first + winner_of(c, kept, net, all + first, end - first, admits_projects);
 		for (size_t i = first; i < end; i++) {
-			leases[i] = *all[i]->message;
+			leases[i] = all[i]->message;
 			if (i != winner)
 				leases[i].host_name = "";
 			to->leases[i] = &leases[i];

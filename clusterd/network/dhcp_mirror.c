@@ -2,7 +2,6 @@
 #include "clusterd/network/dhcp_mirror.h"
 
 #include "clusterd/network/dhcp_message.h"
-#include "proto/message.h"
 #include "resource/state/record.h"
 
 static bool has_server(const struct cluster *c)
@@ -24,6 +23,30 @@ bool dhcp_mirror_lags(const struct dhcp_mirror *m, const struct cluster *c,
 	return has_server(c) && (!m->sent || m->stamp != stamp_of(c, kept));
 }
 
+static uint64_t hash_text(uint64_t hash, const char *text)
+{
+	return record_hash_bytes(hash, text, strlen(text) + 1);
+}
+
+/* Packing the message would take several times as long. */
+static uint64_t hash_of(const struct cluster *c, const Hv__HvDhcp *message)
+{
+	uint64_t hash = message->n_networks ? cluster_networks_hash(c) : 0;
+
+	for (size_t n = 0; n < message->n_networks; n++) {
+		const Hv__DhcpNetwork *net = message->networks[n];
+
+		hash = hash_text(hash, net->name);
+		for (size_t i = 0; i < net->n_leases; i++) {
+			hash = hash_text(hash_text(hash, net->leases[i]->mac),
+					 net->leases[i]->host_name);
+			for (size_t k = 0; k < net->leases[i]->n_addresses; k++)
+				hash = hash_text(hash, net->leases[i]->addresses[k]);
+		}
+	}
+	return hash;
+}
+
 void dhcp_mirror_send(struct dhcp_mirror *m, const struct cluster *c, struct kept_cache *kept,
 		      hv_node_id self, void (*request)(void *user, const Hv__HvRequest *req),
 		      void *user)
@@ -33,7 +56,6 @@ void dhcp_mirror_send(struct dhcp_mirror *m, const struct cluster *c, struct kep
 	_cleanup_(dhcp_message_freep) Hv__HvDhcp *message = NULL;
 	Hv__HvRequest req = HV__HV_REQUEST__INIT;
 	const struct dhcp_mirror before = *m;
-	ProtobufCBinaryData packed;
 
 	if (!n || (serves && !kept_cache_fill(kept, c)))
 		return;
@@ -41,10 +63,8 @@ void dhcp_mirror_send(struct dhcp_mirror *m, const struct cluster *c, struct kep
 	if (before.sent && m->stamp == before.stamp)
 		return;
 	message = dhcp_message(c, kept, n->name);
-	packed = message_pack(&message->base);
-	m->hash = record_hash_bytes(1, packed.data, packed.len);
+	m->hash = hash_of(c, message);
 	m->sent = true;
-	free(packed.data);
 	if (before.sent && m->hash == before.hash)
 		return;
 	req.body_case = HV__HV_REQUEST__BODY_DHCP;

@@ -21,7 +21,7 @@ static int by_lease(const void *a, const void *b)
 	int order = strcmp(x->network, y->network);
 
 	if (!order)
-		order = strcmp(x->message->host_name, y->message->host_name);
+		order = strcmp(x->message.host_name, y->message.host_name);
 	if (!order)
 		order = strcmp(x->vm, y->vm);
 	if (!order)
@@ -56,26 +56,40 @@ void lease_index_free(struct lease_index *x)
 	free(x);
 }
 
+static char *put_text(char **end, const char *text)
+{
+	char *copy = memcpy(*end, text, strlen(text) + 1);
+
+	*end += strlen(text) + 1;
+	return copy;
+}
+
 /* `nic` may be NULL: one that a task adds asks for its address before the definition has it. */
 static struct indexed_lease *lease_of(const struct vm *vm, const struct nic_address *entry,
 				      const struct vm_nic *nic, size_t number)
 {
-	struct indexed_lease *l = hv_xcalloc(1, sizeof(*l));
 	_cleanup_free_ char *label = host_label_of(vm->name);
+	const char *bridge = nic ? nic->bridge : "";
+	const size_t room = sizeof(entry->mac) + strlen(entry->network) + 1 +
+			    2 * (strlen(vm->name) + 1) + strlen(bridge) + 1 +
+			    ARRAY_SIZE(entry->ip) * sizeof(ip_text(entry->ip).text);
+	struct indexed_lease *l = hv_xcalloc(1, sizeof(*l) + room);
+	char *end = l->texts;
 
-	*l = (struct indexed_lease){.message = MESSAGE_NEW(dhcp_lease),
-				    .network = hv_xstrdup(entry->network),
-				    .vm = hv_xstrdup(vm->name),
-				    .bridge = nic ? hv_xstrdup(nic->bridge) : NULL,
-				    .has_project = vm->project,
-				    .is_namesake = label && strcmp(label, vm->name) == 0,
-				    .number = number};
-	message_set(&l->message->mac, entry->mac);
-	message_set(&l->message->host_name, label ? label : "");
+	hv__dhcp_lease__init(&l->message);
+	l->message.mac = put_text(&end, entry->mac);
+	l->message.host_name = put_text(&end, label ? label : ""); /* no longer than the name */
+	l->message.addresses = l->addresses;
+	l->bridge = put_text(&end, bridge);
 	for (size_t i = 0; i < ARRAY_SIZE(entry->ip); i++)
 		if (entry->ip[i].family)
-			MESSAGE_APPEND(l->message, addresses,
-				       hv_xstrdup(ip_text(&entry->ip[i]).text));
+			l->addresses[l->message.n_addresses++] =
+			    put_text(&end, ip_text(&entry->ip[i]).text);
+	l->network = put_text(&end, entry->network);
+	l->vm = put_text(&end, vm->name);
+	l->number = number;
+	l->has_project = vm->project;
+	l->is_namesake = label && strcmp(label, vm->name) == 0;
 	return l;
 }
 
@@ -121,10 +135,6 @@ void lease_index_drop(struct lease_index *x, struct vm_leases *of)
 		struct indexed_lease *l = of->leases[--of->n_leases];
 
 		set_remove(&x->leases, l);
-		message_freep(&l->message);
-		free(l->network);
-		free(l->vm);
-		free(l->bridge);
 		free(l);
 	}
 	while (of->n_tenants) {

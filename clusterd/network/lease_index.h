@@ -13,13 +13,16 @@
 #include "proto/network.pb-c.h"
 #include "resource/state/cluster.h"
 
+/* One block of memory, since each message reads thousands. */
 struct indexed_lease {
-	Hv__DhcpLease *message; /* its host name is the VM's label, which it may not get */
+	Hv__DhcpLease message; /* its host name is the VM's label, which it may not get */
+	char *addresses[2];
 	char *network, *vm;
-	char *bridge; /* of its NIC; NULL: the definition lacks that NIC */
+	char *bridge;  /* of its NIC; empty: the definition lacks that NIC */
+	size_t number; /* among the VM's */
 	bool has_project;
 	bool is_namesake; /* the label is just the VM's name */
-	size_t number;	  /* among the VM's */
+	char texts[];
 };
 
 /* One VM's entries. Begins zeroed. */
