@@ -18,7 +18,7 @@ static void on_hv_up(void *user)
 	if (d->executor)
 		executor_hypervisor_up(d->executor);
 	watchlist_forget(d->watchlist);
-	firewall_mirror_forget(&d->firewall);
+	firewall_mirror_start_over(&d->firewall);
 	d->dhcp = (struct dhcp_mirror){0};
 	fitness_mirror_forget(d->fitness);
 	replica_service_forget(d->replicas);

@@ -23,6 +23,15 @@ void firewall_mirror_forget(struct firewall_mirror *m)
 	*m = (struct firewall_mirror){0};
 }
 
+/* A change that was under way must not go on: the state may not be current. */
+void firewall_mirror_start_over(struct firewall_mirror *m)
+{
+	if (firewall_mirror_is_busy(m) || m->is_cut)
+		firewall_mirror_forget(m);
+	m->begun = false;
+	m->index = 0;
+}
+
 /* Marks the stale shares. Returns whether all are to be sent anew. */
 static bool look(struct firewall_mirror *m, const struct cluster *c, struct kept_cache *kept)
 {

@@ -32,7 +32,8 @@ void firewall_mirror_confirm(struct firewall_mirror *m, const struct cluster *c,
 bool firewall_mirror_is_busy(const struct firewall_mirror *m);
 /* That, or has the cache read NICs that hypervisord has not been told? */
 bool firewall_mirror_lags(const struct firewall_mirror *m, const struct kept_cache *kept);
-/* Also for another hypervisord. */
 void firewall_mirror_forget(struct firewall_mirror *m);
+/* For another hypervisord. Cheaper than forgetting thousands of shares and making them again. */
+void firewall_mirror_start_over(struct firewall_mirror *m);
 
 #endif

@@ -321,6 +321,20 @@ Test(changes, among_many_a_large_one_takes_several_turns_and_counts_at_once)
 	cr_expect(catches_up());
 }
 
+Test(changes, another_hypervisord_gets_all_also_what_has_changed_without_one)
+{
+	for (unsigned step = 0; step < steps() / 10; step++) {
+		_cleanup_message_ Hv__Command *cmd = random_command();
+
+		sent(cmd->body_case, cmd->vm_start);
+		change_something_else();
+		message_freep(&record);
+		record = filter_record_new();
+		firewall_mirror_start_over(&mirror);
+		cr_assert(catches_up(), "step %u", step);
+	}
+}
+
 static bool sometimes(void)
 {
 	return !PICK(4);
