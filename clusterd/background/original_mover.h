@@ -10,7 +10,7 @@
 #ifndef HV_CLUSTERD_BACKGROUND_ORIGINAL_MOVER_H
 #define HV_CLUSTERD_BACKGROUND_ORIGINAL_MOVER_H
 
-#include "clusterd/process/vm_follower.h"
+#include "clusterd/requests/vm_follower.h"
 #include "proto/log.pb-c.h"
 #include "resource/state/cluster.h"
 

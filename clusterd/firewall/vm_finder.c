@@ -2,7 +2,7 @@
 #include "clusterd/firewall/vm_finder.h"
 
 #include "base/sorted.h"
-#include "clusterd/process/vm_follower.h"
+#include "clusterd/requests/vm_follower.h"
 #include "proto/tags.h"
 #include "resource/state/cluster_priv.h"
 #include "resource/state/record.h"

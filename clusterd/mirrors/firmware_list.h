@@ -8,7 +8,7 @@
 #ifndef HV_CLUSTERD_MIRRORS_FIRMWARE_LIST_H
 #define HV_CLUSTERD_MIRRORS_FIRMWARE_LIST_H
 
-#include "clusterd/process/vm_follower.h"
+#include "clusterd/requests/vm_follower.h"
 #include "proto/hypervisor.pb-c.h"
 #include "resource/state/cluster.h"
 #include "resource/state/set.h"

@@ -3,7 +3,7 @@
 #include "clusterd/effects/trial_nics.h"
 #include "clusterd/firewall/mirror.h"
 #include "clusterd/firewall/vm_finder.h"
-#include "clusterd/process/vm_follower.h"
+#include "clusterd/requests/vm_follower.h"
 #include "clusterd/network/dhcp_message.h"
 #include "hypervisor/firewall/record.h"
 #include "proto/vmfiles.pb-c.h"

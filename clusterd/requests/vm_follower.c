@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "clusterd/process/vm_follower.h"
+#include "clusterd/requests/vm_follower.h"
 
 #include "base/sorted.h"
 #include "resource/state/vm_news.h"

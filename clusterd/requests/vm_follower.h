@@ -5,8 +5,8 @@
  * At first, and after more changes than the state remembers, a *pass* shows all VMs, some in each call.
  * A pass cannot show the VMs that have gone.
  */
-#ifndef HV_CLUSTERD_PROCESS_VM_FOLLOWER_H
-#define HV_CLUSTERD_PROCESS_VM_FOLLOWER_H
+#ifndef HV_CLUSTERD_REQUESTS_VM_FOLLOWER_H
+#define HV_CLUSTERD_REQUESTS_VM_FOLLOWER_H
 
 #include "resource/state/cluster.h"
 
