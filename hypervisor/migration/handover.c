@@ -10,11 +10,13 @@
 
 #include <poll.h>
 #include <sys/inotify.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #define GIVE_UP_POLL_MS 250
-#define EXIT_POLL_MS 1
-#define CLOSE_POLL_MS 10
+#define EXIT_MS 100 /* a killed QEMU that needs longer hangs on its storage */
+#define EXIT_POLL_US 250
+#define CLOSE_POLL_US 10000
 
 static bool wait_for_line(int watch, const char *name, const atomic_bool *give_up)
 {
@@ -35,9 +37,12 @@ static bool end_qemu(const struct qemu_held *qemu, uint32_t grace_ms, const atom
 	const uint64_t kill_ms = mono_ms() + grace_ms;
 
 	while (!atomic_load(give_up)) {
-		if (mono_ms() >= kill_ms)
+		const uint64_t now_ms = mono_ms();
+		const bool ends_now = now_ms >= kill_ms && now_ms < kill_ms + EXIT_MS;
+
+		if (now_ms >= kill_ms)
 			qemu_held_kill(qemu);
-		if (qemu_held_has_stopped(qemu, grace_ms ? CLOSE_POLL_MS : EXIT_POLL_MS))
+		if (qemu_held_has_stopped(qemu, ends_now ? EXIT_POLL_US : CLOSE_POLL_US))
 			return true;
 	}
 	return false;
@@ -52,6 +57,7 @@ void handover_watch(const struct handover *h)
 
 	if (watch < 0 || !qemu_proc_hold(h->uuid, &qemu))
 		return;
+	prctl(PR_SET_TIMERSLACK, 1UL); /* the main loop's would lengthen the pause */
 	grace_ms = host_must_close(qemu.pid) ? QEMU_CLOSE_MS : 0;
 	if (inotify_add_watch(watch, log, IN_MODIFY) >= 0 &&
 	    wait_for_line(watch, h->name, h->give_up) && end_qemu(&qemu, grace_ms, h->give_up))

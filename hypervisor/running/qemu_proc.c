@@ -372,11 +372,12 @@ bool qemu_proc_hold(const char *uuid, struct qemu_held *ret)
 }
 
 /* While threads end, one look may miss a thread that the next look finds. */
-bool qemu_held_has_stopped(const struct qemu_held *q, int ms)
+bool qemu_held_has_stopped(const struct qemu_held *q, int us)
 {
+	const struct timespec wait = {us / 1000000, us % 1000000 * 1000L};
 	struct qemu_proc one;
 
-	if (poll(&(struct pollfd){.fd = q->fd, .events = POLLIN}, 1, ms) > 0)
+	if (ppoll(&(struct pollfd){.fd = q->fd, .events = POLLIN}, 1, &wait, NULL) > 0)
 		return true;
 	for (int look = 0; look < 2; look++)
 		if (read_proc(q->pid, &one))

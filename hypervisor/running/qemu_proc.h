@@ -71,8 +71,8 @@ struct qemu_held {
 };
 /* False: the VM has no QEMU that can run, or more than one. Else the caller closes `fd`. */
 bool qemu_proc_hold(const char *uuid, struct qemu_held *ret);
-/* Waits up to `ms` for its end. True as for qemu_proc_cannot_run(), which can be seconds before the end of a large guest. */
-bool qemu_held_has_stopped(const struct qemu_held *q, int ms);
+/* Waits up to `us` for its end. True as for qemu_proc_cannot_run(), which can be seconds before the end of a large guest. */
+bool qemu_held_has_stopped(const struct qemu_held *q, int us);
 void qemu_held_kill(const struct qemu_held *q);
 
 #endif

@@ -58,11 +58,11 @@ Test(qemu_proc, a_qemu_is_there_until_its_last_thread_has_ended, .timeout = 60)
 	cr_expect_eq(qemu_proc_find(uuid), pid);
 	cr_expect_not(qemu_proc_cannot_run(uuid));
 	cr_assert(qemu_proc_hold(uuid, &held));
-	cr_expect(held.pid == pid && !qemu_held_has_stopped(&held, 1));
+	cr_expect(held.pid == pid && !qemu_held_has_stopped(&held, 1000));
 	cr_expect(qemu_proc_kill(pid, uuid));
 
 	qemu_held_kill(&held);
-	cr_expect(qemu_held_has_stopped(&held, 30000));
+	cr_expect(qemu_held_has_stopped(&held, 30000000));
 	close(held.fd);
 	cr_assert_eq(waitid(P_PID, (id_t)pid, &info, WEXITED | WNOWAIT), 0);
 	cr_expect_eq(qemu_proc_find(uuid), 0, "an exit status that nobody has fetched is no QEMU");
