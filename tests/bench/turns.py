@@ -3,14 +3,22 @@
 
 from __future__ import annotations
 
+import os
 import statistics
+from pathlib import Path
 
 from figures import emit
 from labkit import Cluster
+from releases import former_build
 
 FORMER = "22d5769c"
 # Timed within the host, because entering it takes longer than a command.
 TIMED = 'for line; do began=${EPOCHREALTIME/./}; hvcluster $line >/dev/null 2>&1 || exit; echo $((${EPOCHREALTIME/./} - began)); done'
+
+
+def former(short: object) -> dict[str, Path]:
+    """The build of 0.19.0 as "former", or nothing: its first build takes minutes, and its turns as long as this build's."""
+    return {} if short or os.environ.get("BENCH_FORMER") == "no" else {"former": former_build(FORMER, timed=True)}
 
 
 def times_ms(cluster: Cluster, lines: tuple[str, ...]) -> list[float]:
