@@ -136,7 +136,7 @@ static char *lack_in_chain(const struct use *use, const char *top, bool *ret_alo
 }
 
 /*
- * An even number that changes with each write to the file; 0: there is none. Guests write to a LUN's volume past its file.
+ * An even number that changes with each write to the file; 0: there is none, as where dates lag behind writes.
  * `flags` are for statx().
  */
 static uint64_t state_of(const char *path, int flags)
@@ -145,7 +145,7 @@ static uint64_t state_of(const char *path, int flags)
 	struct statx st;
 	uint64_t state = 0;
 
-	if (guest_path_differs(path) || statx(AT_FDCWD, path, flags, wanted, &st) != 0 ||
+	if (guest_date_lag_s(path) || statx(AT_FDCWD, path, flags, wanted, &st) != 0 ||
 	    (st.stx_mask & wanted) != wanted || !S_ISREG(st.stx_mode))
 		return 0;
 	const uint64_t facts[] = {st.stx_dev_major,
