@@ -140,7 +140,7 @@ static enum client_result send_held(struct cli *cli, struct plan_trial how,
 
 	host_findings_add_guests(cli, current->held, current->n_held, found);
 	result = send_first(cli, current->n_held, how, found->n_guests ? found : NULL, ret);
-	if (result == CLIENT_ANSWERED &&
+	if (result == CLIENT_ANSWERED && *ret &&
 	    (*ret)->body_case == HV__CONTROL_RESPONSE__BODY_TRY_COMMAND &&
 	    host_findings_add_starts(cli, current->held, current->n_held,
 				     (*ret)->try_command->effects, found))

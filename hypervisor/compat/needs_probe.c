@@ -3,7 +3,7 @@
 #include "hypervisor/compat/needs.h"
 
 #include "base/child.h"
-#include "base/file.h"
+#include "base/child_lines.h"
 #include "base/host_links.h"
 #include "base/text.h"
 #include "hypervisor/compat/accepted.h"
@@ -31,7 +31,6 @@
 #include <net/if.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 #define PATHS_MS 8000
@@ -80,18 +79,6 @@ static char *path_of(const struct need *n)
 				      : hv_xstrdup(n->value);
 }
 
-/* Its lines go to a file in memory, since a pipe would wake this thread for each of them. */
-static char *lines_of(char **argv, size_t most)
-{
-	_cleanup_close_ int out = memfd_create("faults", MFD_CLOEXEC);
-
-	if (out < 0)
-		return NULL;
-	child_run(&(struct child_spec){
-	    .argv = (const char *const *)argv, .out = out, .timeout_ms = PATHS_MS});
-	return lseek(out, 0, SEEK_SET) == 0 ? fd_load(out, most, NULL) : NULL;
-}
-
 /* storage-probe prints a line for each path, which has only the number 0 if all is well. */
 static void probe_paths(struct need_list *list)
 {
@@ -99,8 +86,8 @@ static void probe_paths(struct need_list *list)
 	    list->count * (HV_TEXT_MAX + sizeof("4294967295#18446744073709551615 ")) + 1;
 	_cleanup_free_ char **argv = hv_xcalloc(2 * list->count + 3, sizeof(*argv));
 	_cleanup_free_ struct need **asked = hv_xcalloc(list->count + 1, sizeof(*asked));
-	_cleanup_free_ char *probe = child_program("storage-probe"), *out = NULL;
-	char *line, *end;
+	_cleanup_free_ char *probe = child_program("storage-probe"), *out = hv_xcalloc(1, size);
+	char *line = out, *end;
 	size_t count = 0;
 
 	argv[0] = probe;
@@ -117,8 +104,9 @@ static void probe_paths(struct need_list *list)
 		argv[3 + 2 * count] = path;
 		asked[count++] = n;
 	}
-	line = out = count ? lines_of(argv, size) : NULL;
-	for (size_t i = 0; out && i < count && (end = strchr(line, '\n')); i++, line = end + 1) {
+	if (count)
+		child_ask_lines((const char *const *)argv, PATHS_MS, out, size);
+	for (size_t i = 0; i < count && (end = strchr(line, '\n')); i++, line = end + 1) {
 		*end = '\0';
 		asked[i]->answered = true;
 		asked[i]->codes = (uint32_t)strtoul(line, &line, 10);

@@ -77,7 +77,9 @@ static struct image_links links_of(const struct qemu_user *user, const char *pat
 		fd = open_image(path);
 		qemu_user_leave();
 	}
-	return fd < 0 ? (struct image_links){0} : image_links_of(fd, path);
+	if (fd < 0)
+		return (struct image_links){0};
+	return image_links_of(fd, path);
 }
 
 static char *lack_linked(const struct use *use, const char *relation, const char *path, bool writes)

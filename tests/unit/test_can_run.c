@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Obstacles that depend on the host's libvirt, which here is the library with its test driver. */
-#include "base/child.h"
+#include "base/child_lines.h"
 #include "hypervisor/compat/can_run.h"
 
 #include <criterion/criterion.h>
@@ -10,18 +10,12 @@
 #define VM(devices) "<domain type='test'><devices>" devices "</devices></domain>"
 #define WATCHDOG(model) "<watchdog model='" model "' action='none'/>"
 
-/* These two stand in for storage-probe on a host that has nothing below /gone. */
-char *child_program(const char *name)
-{
-	return hv_xstrdup(name);
-}
-
-int child_ask(const char *const argv[], uint32_t ms _unused_, char *out, size_t size)
+/* Stands in for storage-probe on a host that has nothing below /gone. */
+void child_ask_lines(const char *const argv[], uint32_t ms _unused_, char *out, size_t size)
 {
 	for (size_t i = 3, len = 0; argv[i - 1]; i += 2)
 		len += (size_t)snprintf(out + len, size - len, "%s\n",
 					strncmp(argv[i], "/gone", 5) == 0 ? "does not exist" : "");
-	return 0;
 }
 
 static bool has_obstacle(const char *xml, const char *words)
