@@ -136,15 +136,17 @@ static enum client_result send_held(struct cli *cli, struct plan_trial how,
 				    Hv__ControlResponse **ret)
 {
 	_cleanup_message_ Hv__HostFindings *found = MESSAGE_NEW(host_findings);
+	const size_t count = current->n_held;
 	enum client_result result;
 
-	host_findings_add_guests(cli, current->held, current->n_held, found);
-	result = send_first(cli, current->n_held, how, found->n_guests ? found : NULL, ret);
-	if (result == CLIENT_ANSWERED && *ret &&
+	hv_assert(count);
+	host_findings_add_guests(cli, current->held, count, found);
+	result = send_first(cli, count, how, found->n_guests ? found : NULL, ret);
+	if (result == CLIENT_ANSWERED &&
 	    (*ret)->body_case == HV__CONTROL_RESPONSE__BODY_TRY_COMMAND &&
-	    host_findings_add_starts(cli, current->held, current->n_held,
-				     (*ret)->try_command->effects, found))
-		result = send_first(cli, current->n_held, how, found, ret);
+	    host_findings_add_starts(cli, current->held, count, (*ret)->try_command->effects,
+				     found))
+		result = send_first(cli, count, how, found, ret);
 	drop_held(current);
 	return result;
 }
