@@ -150,6 +150,15 @@ static void on_fatal(void *user, enum hv_rc rc, const char *text)
 	_Exit(1);
 }
 
+static void on_writes(void *user _unused_, const struct rl_write *w _unused_)
+{
+}
+
+static bool hears(void *user _unused_, hv_node_id node _unused_)
+{
+	return false;
+}
+
 static void start(void *user)
 {
 	static const struct driver_ops ops = {.applied = on_applied,
@@ -160,6 +169,8 @@ static void start(void *user)
 					      .ring = on_ring,
 					      .votes = on_votes,
 					      .link_down = on_link_down,
+					      .writes = on_writes,
+					      .hears = hears,
 					      .stalled = on_stalled,
 					      .fatal = on_fatal};
 	struct bench *b = user;
