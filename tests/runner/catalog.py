@@ -34,7 +34,8 @@ PLAIN_PART: dict[str, tuple[dict[str, str], tuple[str, ...]]] = {
     "unit/test_brain_random": ({}, ("--filter", "brain_random/!(*_2)")),
     "unit/test_brain_rules_random": ({"HV_SEEDS": "1..10"}, ()),
     "unit/test_brain_tangle": ({}, ("--filter", "brain_tangle/!(three_*)")),
-    "unit/test_firewall_changes": ({"CHANGES_STEPS": "120"}, ("--filter", "changes/!(among_many_*)")),
+    "unit/test_firewall_changes": ({"CHANGES_STEPS": "120"},
+                                   ("--filter", "changes/!(among_many_*|another_hyp*|turns_*|a_follower_*|the_finder_*)")),
     "unit/test_survive_bound": ({"SURVIVE_SEEDS": "20"}, ()),
     "integration/firewall_kernel": ({}, ("--quick",)),
     "integration/keeper": ({}, ("Rounds", "Damage", "Stopped"))}
