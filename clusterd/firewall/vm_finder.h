@@ -2,8 +2,8 @@
 /*
  * vm_finder.h - finds VMs by tag, project or named firewall group, without a look at each. Main thread only.
  *
- * It has a word for each VM, in which each of these sets a few bits. So it also finds some VMs in vain, and
- * all while it has not caught up with the state.
+ * The finder keeps a Bloom filter of 64 bits for each VM, so a result may have further VMs. Until the finder has
+ * caught up with the state, a result has all VMs.
  */
 #ifndef HV_CLUSTERD_FIREWALL_VM_FINDER_H
 #define HV_CLUSTERD_FIREWALL_VM_FINDER_H

@@ -13,7 +13,7 @@
 #include "proto/network.pb-c.h"
 #include "resource/state/cluster.h"
 
-/* One block of memory, since each message reads thousands. */
+/* A lease and its texts share one allocation, since each message reads thousands of leases. */
 struct indexed_lease {
 	Hv__DhcpLease message; /* its host name is the VM's label, which it may not get */
 	char *addresses[2];
@@ -25,7 +25,7 @@ struct indexed_lease {
 	char texts[];
 };
 
-/* One VM's entries. Begins zeroed. */
+/* The index's entries for one VM. Begins zeroed. */
 struct vm_leases {
 	struct indexed_lease **leases;
 	struct bridge_tenant **tenants;

@@ -57,7 +57,7 @@ void handover_watch(const struct handover *h)
 
 	if (watch < 0 || !qemu_proc_hold(h->uuid, &qemu))
 		return;
-	prctl(PR_SET_TIMERSLACK, 1UL); /* the main loop's would lengthen the pause */
+	prctl(PR_SET_TIMERSLACK, 1UL); /* inherited slack would lengthen the pause */
 	grace_ms = host_must_close(qemu.pid) ? QEMU_CLOSE_MS : 0;
 	if (inotify_add_watch(watch, log, IN_MODIFY) >= 0 &&
 	    wait_for_line(watch, h->name, h->give_up) && end_qemu(&qemu, grace_ms, h->give_up))

@@ -92,7 +92,7 @@ static void ask(struct disk *const *disks, size_t count)
 		disks[i]->named.device = SILENT_DEVICE;
 }
 
-/* One process for the paths that were on one device, so that a storage that hangs hides no other. */
+/* The paths of each device get their own process, so that a storage that hangs hides no other. */
 static void look_up(const struct guests *all)
 {
 	_cleanup_free_ struct disk **disks = NULL, **together = NULL;

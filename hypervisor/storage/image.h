@@ -50,7 +50,7 @@ bool image_has_subclusters(int fd);
 /* False: the overlay has no data of its own, and reads like its base. */
 bool image_has_data(int fd);
 
-/* What decides whether QEMU can open a qcow2 image, from one read. */
+/* The facts in a qcow2 header that decide whether QEMU can open the image. */
 struct image_links {
 	char *base; /* NULL also if it is on the network */
 	char *data_file;

@@ -402,7 +402,7 @@ void vms_check_call(struct mind *m, const struct call *call)
 		sim_fail(m->s, "I7: host %u starts %u VMs at a time", call->host, count);
 	if (call->kind != OP_VM_MIGRATE || count <= w->most_migrations)
 		return;
-	/* One more may begin ahead, beside migrations that are ending. */
+	/* A host may have one migration beyond its limit while another is ending. */
 	if (count > w->most_migrations + 1 || under_way(m, call->host, call->kind, false) == count)
 		sim_fail(m->s, "I7: host %u takes part in %u migrations at a time", call->host,
 			 count);
