@@ -3,13 +3,16 @@
 #include "base/clock.h"
 #include "clusterd/grants/granted.h"
 #include "clusterd/process/logging.h"
+#include "clusterd/process/loop_watch.h"
 #include "clusterd/requests/control_priv.h"
+#include "clusterd/requests/kept_cache.h"
 #include "clusterd/views/view_now.h"
 #include "proto/message.h"
 
 #define RETRY_MS 4
+#define PUT_OFF_MAX 8 /* turns that are spent, before a request is handled in one all the same */
 
-/* A request that waits for the name service, the next epoch, or a fresh forecast of protection. */
+/* A request that waits for the name service, the next epoch, the VMs' definitions, or a fresh forecast of protection. */
 struct held_request {
 	struct qb_list_head link;
 	struct control *ctl;
@@ -20,6 +23,7 @@ struct held_request {
 	struct names names;
 	qb_loop_timer_handle retry;
 	uint64_t arrived_us, ticket;
+	unsigned put_off;
 };
 
 /* At most one line a second, because any local user can cause them. */
@@ -134,6 +138,30 @@ static bool awaits_protection(struct held_request *held, struct view *v)
 	       mono_us() < held->arrived_us + CONTROL_PROTECTION_MS * HV_US_PER_MS;
 }
 
+static bool reads_definitions(const Hv__ControlRequest *req)
+{
+	static const Hv__Command__BodyCase readers[] = {
+	    HV__COMMAND__BODY_VM_ADD,	     HV__COMMAND__BODY_VM_TASK,
+	    HV__COMMAND__BODY_VM_SET,	     HV__COMMAND__BODY_NIC_GUARD,
+	    HV__COMMAND__BODY_FIREWALL_SET,  HV__COMMAND__BODY_FIREWALL_REMOVE,
+	    HV__COMMAND__BODY_NETWORK_ADD,   HV__COMMAND__BODY_PROJECT_ASSIGN,
+	    HV__COMMAND__BODY_UPGRADE_FINISH};
+	const Hv__Command *cmd = request_command(req);
+
+	for (size_t i = 0; cmd && i < ARRAY_SIZE(readers); i++)
+		if (cmd->body_case == readers[i])
+			return true;
+	return req->body_case == HV__CONTROL_REQUEST__BODY_FIREWALL_EXPLAIN ||
+	       req->body_case == HV__CONTROL_REQUEST__BODY_FIREWALL_TRY;
+}
+
+/* After a start clusterd reads all definitions over many turns. These requests would read the rest in one. */
+static bool awaits_definitions(const struct held_request *held, const struct view *v)
+{
+	return kept_cache_main()->must_pause && reads_definitions(held->req) &&
+	       !kept_cache_fill(kept_cache_main(), v->c);
+}
+
 /* For a request that the role on the cluster does not allow. False: the client was refused. */
 static bool is_granted(const struct held_request *held, const struct view *v)
 {
@@ -173,7 +201,7 @@ static bool dispatch(struct held_request *held)
 	if (!control_view(ctl, held->client, &v))
 		return true;
 	control_set_current(ctl, v.current);
-	if (awaits_epoch(held, &v))
+	if (awaits_epoch(held, &v) || awaits_definitions(held, &v))
 		return false;
 	if (!access_is_by_token(held->peer, held->req)) {
 		v.role = access_role(v.c, held->peer, &held->names);
@@ -194,9 +222,10 @@ static bool dispatch(struct held_request *held)
 static void try_dispatch(void *user)
 {
 	struct held_request *held = user;
+	const bool waits = held->retry && loop_watch_is_spent() && held->put_off++ < PUT_OFF_MAX;
 
 	held->retry = 0;
-	if (dispatch(held))
+	if (!waits && dispatch(held))
 		held_free(held);
 	else
 		qb_loop_timer_add(held->ctl->loop, QB_LOOP_MED, RETRY_MS * QB_TIME_NS_IN_MSEC, held,

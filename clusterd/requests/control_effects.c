@@ -9,7 +9,6 @@
 #include "clusterd/firewall/vm_finder.h"
 #include "clusterd/requests/command_plan.h"
 #include "clusterd/requests/control_priv.h"
-#include "clusterd/requests/kept_cache.h"
 #include "clusterd/requests/time_budget.h"
 #include "proto/message.h"
 #include "resource/effects/comparison.h"
@@ -203,38 +202,8 @@ static bool is_beyond_budget(const struct tried_command *t, const struct view *v
 	       !budget_affords(t->ctl->trials_paid_us);
 }
 
-/* After a start clusterd reads all definitions over many turns. These commands would read the rest in one. */
-static bool waits_for_definitions(const struct cluster *c, const Hv__Command *cmd)
+static void try_command(struct tried_command *t, const struct view *v)
 {
-	static const Hv__Command__BodyCase readers[] = {
-	    HV__COMMAND__BODY_VM_ADD,	    HV__COMMAND__BODY_VM_TASK,
-	    HV__COMMAND__BODY_VM_SET,	    HV__COMMAND__BODY_NIC_GUARD,
-	    HV__COMMAND__BODY_FIREWALL_SET, HV__COMMAND__BODY_FIREWALL_REMOVE,
-	    HV__COMMAND__BODY_NETWORK_ADD,  HV__COMMAND__BODY_PROJECT_ASSIGN};
-
-	for (size_t i = 0; kept_cache_main()->must_pause && i < ARRAY_SIZE(readers); i++)
-		if (cmd->body_case == readers[i])
-			return !kept_cache_fill(kept_cache_main(), c);
-	return false;
-}
-
-static void try_when_read(struct tried_command *t, const struct view *v);
-
-static void on_read_more(void *user)
-{
-	struct tried_command *t = user;
-
-	t->timer = 0;
-	resume(t, try_when_read);
-}
-
-static void try_when_read(struct tried_command *t, const struct view *v)
-{
-	if (waits_for_definitions(v->c, t->command)) {
-		qb_loop_timer_add(t->ctl->loop, QB_LOOP_LOW, QB_TIME_NS_IN_MSEC, t, on_read_more,
-				  &t->timer);
-		return;
-	}
 	t->since_us = mono_us();
 	t->topics = effects_beyond(v->c, t->command);
 	if (is_beyond_budget(t, v) || control_unknown_topics(v, t->command)) {
@@ -263,5 +232,5 @@ void control_effects_command(struct control *ctl, uint64_t client, const struct 
 				    .effects = MESSAGE_NEW(effects)};
 	t->command = steal_ptr(req->command);
 	ctl->tried = t;
-	try_when_read(t, v);
+	try_command(t, v);
 }

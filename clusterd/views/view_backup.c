@@ -414,7 +414,7 @@ static Hv__BackupJobInfo *job_info(const struct cluster *c, const struct backup_
 			continue;
 		if (info->n_excluded_vms < most_vms && (vm->backup.excluded & backup_job_bit(job)))
 			MESSAGE_APPEND(info, excluded_vms, view_str(vm->name));
-		if (!backup_job_covers(job, vm))
+		if ((vm->backup.excluded & bit) && !backup_job_covers(job, vm))
 			continue;
 		info->vm_count++;
 		if (info->n_vms < most_vms && (vm->backup.named & backup_job_bit(job)))

@@ -4,14 +4,14 @@
 #define HV_RESOURCE_STATE_JOB_INDEX_H
 
 #include "resource/state/cluster.h"
-#include "resource/state/set.h"
 
 /* For one VM. Jobs are sets of backup_job_bit(). */
 uint64_t jobs_covering(const struct cluster *c, const struct vm *vm);
 
-/* For all VMs: by their tags, and not job by job. */
+/* For all VMs: by their tags, and not job by job. It borrows the jobs' tags. */
 struct job_index {
-	struct set tags;
+	struct tag_jobs *slots; /* a hash table */
+	size_t mask;
 	uint64_t of_all; /* the jobs for all VMs */
 };
 
