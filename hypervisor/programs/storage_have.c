@@ -3,9 +3,11 @@
 #include "hypervisor/programs/storage_probe.h"
 
 #include "base/file.h"
+#include "base/text.h"
 #include "hypervisor/definition/original_stamp.h"
 #include "hypervisor/storage/file_use.h"
 #include "hypervisor/storage/image.h"
+#include "proto/message.h"
 #include "proto/phrases.h"
 #include "storage/guest_path.h"
 #include "storage/lvm/luns.h"
@@ -138,26 +140,27 @@ static char *lack_in_chain(const struct use *use, const char *top, bool *ret_alo
 }
 
 /*
- * An even number that changes with each write to the file; 0: there is none, as where dates lag behind writes.
+ * An even number that changes with each write to the file, and with its rights; 0: there is none, as where dates lag behind writes.
  * `flags` are for statx().
  */
-static uint64_t state_of(const char *path, int flags)
+static uint64_t state_of(const char *path, int flags, struct statx *ret)
 {
-	const unsigned wanted = STATX_TYPE | STATX_INO | STATX_SIZE | STATX_MTIME | STATX_CTIME;
-	struct statx st;
+	const unsigned wanted = STATX_TYPE | STATX_MODE | STATX_UID | STATX_GID | STATX_INO |
+				STATX_SIZE | STATX_MTIME | STATX_CTIME;
 	uint64_t state = 0;
 
-	if (guest_date_lag_s(path) || statx(AT_FDCWD, path, flags, wanted, &st) != 0 ||
-	    (st.stx_mask & wanted) != wanted || !S_ISREG(st.stx_mode))
+	if (guest_date_lag_s(path) ||
+	    statx(AT_FDCWD, path, flags, wanted | STATX_MNT_ID, ret) != 0 ||
+	    (ret->stx_mask & wanted) != wanted || !S_ISREG(ret->stx_mode))
 		return 0;
-	const uint64_t facts[] = {st.stx_dev_major,
-				  st.stx_dev_minor,
-				  st.stx_ino,
-				  st.stx_size,
-				  (uint64_t)st.stx_mtime.tv_sec,
-				  st.stx_mtime.tv_nsec,
-				  (uint64_t)st.stx_ctime.tv_sec,
-				  st.stx_ctime.tv_nsec};
+	const uint64_t facts[] = {ret->stx_dev_major,
+				  ret->stx_dev_minor,
+				  ret->stx_ino,
+				  ret->stx_size,
+				  (uint64_t)ret->stx_mtime.tv_sec,
+				  ret->stx_mtime.tv_nsec,
+				  (uint64_t)ret->stx_ctime.tv_sec,
+				  ret->stx_ctime.tv_nsec};
 
 	for (size_t i = 0; i < ARRAY_SIZE(facts); i++)
 		state = (state ^ state >> 32 ^ facts[i]) * UINT64_C(0x9e3779b97f4a7c15);
@@ -169,9 +172,10 @@ static uint64_t state_of(const char *path, int flags)
  * file's time. From then on the storage is only asked, past its client's cache, whether the state has changed.
  */
 static char *lack_in_image(const struct use *use, const char *path, uint64_t before,
-			   uint64_t *ret_seen)
+			   uint64_t *ret_seen, struct statx *ret_st)
 {
-	const uint64_t state = state_of(path, before & SEEN_TWICE ? AT_STATX_FORCE_SYNC : 0);
+	const uint64_t state =
+	    state_of(path, before & SEEN_TWICE ? AT_STATX_FORCE_SYNC : 0, ret_st);
 	const bool unchanged = state && state == (before & ~SEEN_TWICE);
 	bool alone = true;
 	char *obstacle = unchanged && before & SEEN_TWICE ? NULL : lack_in_chain(use, path, &alone);
@@ -201,14 +205,58 @@ static bool has_letter(const char *use, const char *letter)
 	return memchr(use, *letter, strcspn(use, USE_AS));
 }
 
+static void leave_user(struct path_user *known)
+{
+	if (known->is_user)
+		qemu_user_leave();
+	known->is_user = false;
+}
+
+void path_user_done(struct path_user *known)
+{
+	leave_user(known);
+	while (known->n_passed)
+		free(known->passed[--known->n_passed]);
+	free(known->passed);
+}
+
 static struct qemu_user user_of(struct path_user *known, const char *letters)
 {
 	const char *as = strstr(letters, USE_AS), *label = as ? as + 1 : "";
 
-	if (!known->label || strcmp(known->label, label) != 0)
+	if (!known->label || strcmp(known->label, label) != 0) {
+		leave_user(known);
 		qemu_user_read(known->root, label, &known->user);
+	}
 	known->label = label;
 	return known->user;
+}
+
+/* What decides whether a file may be used so, apart from the way to it. */
+static char *rights_of(const char *letters, const struct statx *st)
+{
+	return hv_xasprintf("%s %u:%u %llu %u:%u %o", letters, st->stx_dev_major, st->stx_dev_minor,
+			    (unsigned long long)st->stx_mnt_id, st->stx_uid, st->stx_gid,
+			    st->stx_mode);
+}
+
+/*
+ * A sound image costs one request to its storage, if QEMU's user finds it unchanged, and one with the same rights on its mount has
+ * passed the whole check in this process.
+ */
+static bool is_still_sound(struct path_user *known, const char *letters, const char *path,
+			   uint64_t before)
+{
+	_cleanup_free_ char *rights = NULL;
+	struct statx st;
+
+	if (!(before & SEEN_TWICE) || !known->n_passed)
+		return false;
+	known->is_user = known->is_user || qemu_user_become(&known->user);
+	if (state_of(path, AT_STATX_FORCE_SYNC, &st) != (before & ~SEEN_TWICE))
+		return false;
+	rights = rights_of(letters, &st);
+	return texts_have(known->passed, known->n_passed, rights);
 }
 
 char *path_lack(struct path_user *known, const char *letters, const char *path, uint64_t *seen,
@@ -222,19 +270,27 @@ char *path_lack(struct path_user *known, const char *letters, const char *path, 
 				.qcow2 = has_letter(letters, USE_QCOW2),
 				.codes = ret_codes};
 	_cleanup_free_ char *obstacle = NULL;
+	const bool remembers = use.user && use.image && !has_letter(letters, USE_STAMP);
 	const uint64_t before = *seen;
+	struct statx st = {0};
 
-	*seen = *ret_codes = 0;
+	*ret_codes = 0;
 	if (use.user) {
 		user = user_of(known, letters);
 		user.gets_files &= !has_letter(letters, USE_OWNER);
 	}
+	if (remembers && is_still_sound(known, letters, path, before))
+		return NULL;
+	leave_user(known);
+	*seen = 0;
 	obstacle = lack_file(&use, path, use.writes);
 	if (!obstacle && has_letter(letters, USE_STAMP) &&
 	    has_changed(path, strstr(letters, USE_STAMP) + 1))
 		*ret_codes |= CODE_CHANGED;
 	if (!obstacle && use.image)
-		obstacle = lack_in_image(&use, path, before, seen);
+		obstacle = lack_in_image(&use, path, before, seen, &st);
+	if (remembers && *seen & SEEN_TWICE)
+		MESSAGE_APPEND(known, passed, rights_of(letters, &st));
 	if (obstacle)
 		*ret_codes |= CODE_UNUSABLE;
 	if (!(*ret_codes & CODE_CHANGED))

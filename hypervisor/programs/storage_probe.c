@@ -184,7 +184,7 @@ static int probe_exists(const char *path)
 
 static int probe_many(int argc, char **argv, bool with_faults)
 {
-	struct path_user known = {.root = ""};
+	_cleanup_(path_user_done) struct path_user known = {.root = ""};
 
 	for (int i = 0; i + 1 < argc; i += 2) {
 		char *letters = argv[i];

@@ -20,7 +20,11 @@ struct path_user {
 	const char *root;  /* qemu.conf is read below it */
 	const char *label; /* of `user`, borrowed from the letters; NULL: nobody was looked up */
 	struct qemu_user user;
+	bool is_user;  /* this process acts as `user` */
+	char **passed; /* the owners, modes and mounts of images that were sound */
+	size_t n_passed;
 };
+void path_user_done(struct path_user *known);
 /*
  * `letters`: file_use.h. *ret_codes: proto/code_list.h, and only
  * CODE_CHANGED for a changed original that is otherwise sound. *seen is the number of USE_SEEN, and is renewed.

@@ -52,8 +52,8 @@ static void expect(const char *use, const char *file, const char *words)
 {
 	_cleanup_free_ char *path = hv_xasprintf("%s/%s", folder, file);
 	uid_t before = geteuid();
-	_cleanup_free_ char *obstacle =
-	    path_lack(&(struct path_user){.root = folder}, use, path, &seen, &codes);
+	_cleanup_(path_user_done) struct path_user known = {.root = folder};
+	_cleanup_free_ char *obstacle = path_lack(&known, use, path, &seen, &codes);
 
 	cr_assert_eq(geteuid(), before);
 	cr_assert(words ? obstacle && strstr(obstacle, words) : !obstacle, "%s as '%s': %s", file,
@@ -260,4 +260,53 @@ Test(storage_have, a_read_only_mount_serves_only_what_is_read)
 	expect(DISK, "own/a", "is on a read-only mount");
 	expect(USE_WRITE, "own", "is on a read-only mount");
 	expect(USE_QEMU, "own/b", "its owner cannot be changed");
+}
+
+/* ---- many images in one probe */
+
+#define IMAGES 3
+
+/* One probe of own/a/disk, own/b/disk and own/c/disk. A bit for each that has an obstacle. */
+static unsigned probe_all(uint64_t states[IMAGES])
+{
+	_cleanup_(path_user_done) struct path_user known = {.root = folder};
+	unsigned lacking = 0;
+
+	for (unsigned i = 0; i < IMAGES; i++) {
+		_cleanup_free_ char *path = hv_xasprintf("%s/own/%c/disk", folder, 'a' + i);
+		_cleanup_free_ char *obstacle = path_lack(&known, DISK, path, &states[i], &codes);
+
+		lacking |= obstacle ? 1U << i : 0;
+	}
+	return lacking;
+}
+
+Test(storage_have, a_probe_that_remembers_finds_what_a_fresh_one_finds)
+{
+	static const char *const harms[][2] = {
+	    {"chmod 700 own/b", "chmod 755 own/b"},
+	    {"chmod 700 own", "chmod 755 own"},
+	    {"chmod 444 own/c/disk", "chmod 644 own/c/disk"},
+	    {"mv own/b/disk gone", "mv gone own/b/disk"},
+	    {"mv own/c/disk kept; ln -s nowhere own/c/disk", "mv kept own/c/disk"},
+	    {"echo 'dynamic_ownership = 0' >>etc/libvirt/qemu.conf",
+	     "sed -i /dynamic/d etc/libvirt/qemu.conf"}};
+	uint64_t states[IMAGES] = {0};
+
+	need_root();
+	shell("umask 022; for d in a b c; do mkdir own/$d; " CREATE "own/$d/disk 1M; done\n"
+	      "chown 64999 own/a/disk");
+	for (size_t i = 0; i < ARRAY_SIZE(harms); i++) {
+		uint64_t none[IMAGES] = {0};
+		unsigned fresh;
+
+		for (unsigned round = 0; round < 3; round++)
+			cr_assert_eq(probe_all(states), 0, "before %s", harms[i][0]);
+		shell(harms[i][0]);
+		fresh = probe_all(none);
+		cr_assert_neq(fresh, 0, "%s", harms[i][0]);
+		cr_assert_eq(probe_all(states), fresh, "%s", harms[i][0]);
+		cr_assert_eq(geteuid(), 0);
+		shell(harms[i][1]);
+	}
 }
