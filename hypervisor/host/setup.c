@@ -382,7 +382,7 @@ static void look_run(struct pool_task *task)
 	find_program(hook);
 	pki_self_name("", host);
 	setup_look(&(struct setup_place){.root = "",
-					 .net = "/proc/net",
+					 .net = ADDRESSES_OWN_NET,
 					 .hook = hook,
 					 .host = host,
 					 .known = addresses_known,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/migration/addresses.h"
 
+#include "base/file.h"
 #include "base/uplink.h"
 #include "hypervisor/job/job.h"
 #include "pki/conf.h"
@@ -8,6 +9,9 @@
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <ifaddrs.h>
+#include <linux/inet_diag.h>
+#include <linux/netlink.h>
+#include <linux/sock_diag.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <string.h>
@@ -48,15 +52,50 @@ static void read_table(const char *net, const char *name, FILE *out)
 		fclose(f);
 }
 
+static void print_listener(const struct inet_diag_msg *m, FILE *out)
+{
+	fputc(' ', out);
+	for (size_t i = 0; i < (m->idiag_family == AF_INET ? 1 : WORDS); i++)
+		fprintf(out, "%08X", m->id.idiag_src[i]);
+	fprintf(out, ":%u ", ntohs(m->id.idiag_sport));
+}
+
+/* Reading /proc/net/tcp walks the kernel's whole table of connections. False: it lacks sock_diag. */
+static bool ask_kernel(uint8_t family, FILE *out)
+{
+	_cleanup_close_ int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
+	const struct {
+		struct nlmsghdr head;
+		struct inet_diag_req_v2 body;
+	} question = {
+	    {sizeof(question), SOCK_DIAG_BY_FAMILY, .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP},
+	    {family, IPPROTO_TCP, .idiag_states = 1 << LISTENING}};
+	struct nlmsghdr answer[512];
+	ssize_t left;
+
+	if (fd < 0 || send(fd, &question, sizeof(question), 0) < 0)
+		return false;
+	while ((left = recv(fd, answer, sizeof(answer), 0)) > 0)
+		for (struct nlmsghdr *h = answer; NLMSG_OK(h, left); h = NLMSG_NEXT(h, left)) {
+			if (h->nlmsg_type != SOCK_DIAG_BY_FAMILY)
+				return h->nlmsg_type == NLMSG_DONE && *(int *)NLMSG_DATA(h) == 0;
+			print_listener(NLMSG_DATA(h), out);
+		}
+	return false;
+}
+
 char *addresses_listeners(const char *net)
 {
+	const bool is_own = strcmp(net, ADDRESSES_OWN_NET) == 0;
 	char *listeners = NULL;
 	size_t size;
 	FILE *out = open_memstream(&listeners, &size);
 
 	hv_assert(out);
-	read_table(net, "tcp", out);
-	read_table(net, "tcp6", out);
+	if (!is_own || !ask_kernel(AF_INET, out))
+		read_table(net, "tcp", out);
+	if (!is_own || !ask_kernel(AF_INET6, out))
+		read_table(net, "tcp6", out);
 	hv_assert(fclose(out) == 0);
 	return listeners;
 }

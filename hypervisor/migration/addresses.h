@@ -22,16 +22,14 @@
 
 #define ADDRESSES_TLS_PORT 16514
 #define ADDRESSES_TCP_PORT 16509
+#define ADDRESSES_OWN_NET "/proc/net"
 
 struct addresses {
 	char tls[HV_NAME_MAX + 1], tcp[HV_NAME_MAX + 1]; /* libvirtd's; "": use the name */
 	char memory[HV_NAME_MAX + 1];			 /* QEMU's; "": libvirt tells it */
 };
 
-/*
- * The TCP sockets that listen, for the two functions below; caller frees. `net`: /proc/net. The kernel
- * walks its whole table of connections for each reading, which takes milliseconds even if that is empty.
- */
+/* The TCP sockets that listen, for the two functions below; caller frees. `net`: ADDRESSES_OWN_NET, or a copy of it. */
 char *addresses_listeners(const char *net);
 
 /* `self`: NULL, not known. */

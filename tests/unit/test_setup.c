@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* What a host's own configuration is said to lack, in a folder that plays the host. */
+#include "base/file.h"
 #include "hypervisor/host/setup.h"
 #include "pki/pki.h"
 
+#include <arpa/inet.h>
 #include <criterion/criterion.h>
 #include <fcntl.h>
 #include <stdarg.h>
@@ -351,6 +353,25 @@ Test(setup, an_address_that_libvirtd_does_not_listen_on_is_not_told)
 	file("/net/tcp6", TCP_HEAD ROW(ANY ANY ANY ANY, TLS, "0A"));
 	look();
 	cr_assert_str_eq(seen.at.tls, "10.77.0.2", "systemd's sockets take both families");
+}
+
+Test(setup, the_kernel_names_the_listeners_that_proc_names)
+{
+	struct sockaddr_in at = {AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
+	socklen_t len = sizeof(at);
+	_cleanup_close_ int fd = socket(AF_INET, SOCK_STREAM, 0);
+
+	cr_assert(bind(fd, (struct sockaddr *)&at, len) == 0 &&
+		  getsockname(fd, (struct sockaddr *)&at, &len) == 0);
+	for (int listens = 0; listens < 2; listens++) {
+		_cleanup_free_ char *asked = addresses_listeners(ADDRESSES_OWN_NET),
+				    *read = addresses_listeners("/proc/self/net");
+
+		cr_assert_eq(addresses_listens(asked, "127.0.0.1", ntohs(at.sin_port)), listens);
+		cr_assert_eq(addresses_listens(read, "127.0.0.1", ntohs(at.sin_port)), listens);
+		cr_assert(!addresses_listens(asked, "127.0.0.2", ntohs(at.sin_port)));
+		cr_assert_eq(listen(fd, 1), 0);
+	}
 }
 
 #define LIBVIRTD "0000: 00000002 00000000 00010000 0001 01 4712 /run/libvirt/libvirt-sock\n"
