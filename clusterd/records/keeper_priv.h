@@ -7,7 +7,9 @@
 #include "clusterd/records/keeper.h"
 #include "clusterd/records/sites.h"
 
-#define ORDERS_MAX 16 /* for one program; making them must not hold up the main loop */
+/* For one program. Making them must not hold up the main loop, and a job may wait for the next program. */
+#define WRITES_MAX 16
+#define ORDERS_MAX 64 /* checks, which only read */
 
 /* The first of a storage's queues that has a due entry is served. */
 enum rank {

@@ -360,13 +360,15 @@ static void send_orders(struct place *p, const struct record_moment *m, const st
 {
 	_cleanup_message_ Hv__RecordJob *job = job_new(p, m);
 	const bool awaited = due_at(queue, 0, m->now_us)->awaited;
+	const size_t most = queue == &p->queues[RANK_CHECK] ? ORDERS_MAX : WRITES_MAX;
 	struct entry *e;
 
-	for (size_t n = 0; n < ORDERS_MAX && (e = due_at(queue, p->n_sent, m->now_us)); n++) {
+	for (size_t n = 0; n < most && (e = due_at(queue, p->n_sent, m->now_us)); n++) {
 		const struct vm *vm = cluster_vm(m->c, e->vm->uuid);
 		Hv__RecordOrder *o;
 
-		if (awaited && !e->awaited)
+		if ((awaited && !e->awaited) ||
+		    (n >= WRITES_MAX && m->kept->must_pause && m->kept->must_pause()))
 			break;
 		o = leaves_too_soon(e, m->now_us) ? NULL : order_of(m, job, e, vm);
 		if (!o) {
