@@ -703,7 +703,7 @@ static const char *compose(struct hypervisord *h)
 	migrate_init(wake_from_thread);
 	via_copy_init(h->opt.uri, h->opt.run_dir);
 	vm_files_init(h->opt.state_dir);
-	trash_watch_init(h->loop);
+	trash_watch_init(h->loop, h->mailbox);
 	staging_init(h->opt.state_dir, h->opt.run_dir);
 	backup_init(h->opt.uri, h->opt.state_dir, h->opt.run_dir);
 	firmware_watch_init(h->mailbox, h->opt.state_dir, setup_take_uncopied, h->setup);

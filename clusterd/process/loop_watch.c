@@ -18,17 +18,13 @@ static _Thread_local bool watched;
 /* Start of the turn in progress. */
 static uint64_t began_us, began_cpu_us;
 
-static void turn_begins(void)
-{
-	began_us = mono_us();
-	began_cpu_us = clock_us(CLOCK_THREAD_CPUTIME_ID);
-}
-
+/* The processor's clock costs a system call, and stands still until the next turn. */
 static void turn_ends(void)
 {
 	uint64_t took = mono_us() - began_us;
 	uint64_t cpu = clock_us(CLOCK_THREAD_CPUTIME_ID) - began_cpu_us;
 
+	began_cpu_us += cpu;
 	if (took > turns.longest_us)
 		turns.longest_us = took;
 	if (cpu > turns.longest_cpu_us)
@@ -44,7 +40,8 @@ static void turn_ends(void)
 void loop_watch_start(void)
 {
 	watched = true;
-	turn_begins();
+	began_us = mono_us();
+	began_cpu_us = clock_us(CLOCK_THREAD_CPUTIME_ID);
 }
 
 const struct loop_turns *loop_watch_turns(void)
@@ -70,6 +67,6 @@ __attribute__((visibility("default"))) int epoll_wait(int fd, struct epoll_event
 		return libc_wait(fd, events, max, timeout_ms);
 	turn_ends();
 	n = libc_wait(fd, events, max, timeout_ms);
-	turn_begins(); /* a successful clock_gettime() leaves errno alone */
+	began_us = mono_us(); /* a successful clock_gettime() leaves errno alone */
 	return n;
 }

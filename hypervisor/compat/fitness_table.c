@@ -10,6 +10,7 @@
 #include <search.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/queue.h>
 
 #define PROBE_NEEDS 256
@@ -57,6 +58,7 @@ struct fitness_table {
 	size_t n_paths, n_definitions;
 	struct fitness_probe probes[FITNESS_LANES];
 	bool (*is_filtered)(const char *uuid); /* NULL: no VM is */
+	uint64_t quiet_until_us;	       /* no need is due before then */
 	bool news;			       /* a verdict may have changed */
 };
 
@@ -153,6 +155,7 @@ void fitness_table_set(struct fitness_table *t, struct fitness_vm *given, uint64
 	_cleanup_message_ Hv__HvVerdict *verdict = steal_ptr(given->verdict);
 	struct checked *vm = find(verdict->uuid, &t->vms_by_uuid, uuid_cmp);
 
+	t->quiet_until_us = 0;
 	if (vm)
 		drop(t, vm);
 	if (given->gone || !hv_uuid_valid(verdict->uuid))
@@ -334,13 +337,13 @@ static uint64_t period_us(const struct fitness_table *t, const struct need *n)
 }
 
 /* Periods end at the same moment for all needs, so that one process probes many files. */
-static bool is_due(const struct fitness_table *t, const struct shared *s, uint64_t now_us)
+static uint64_t due_us(const struct fitness_table *t, const struct shared *s)
 {
-	uint64_t period = period_us(t, &s->need);
+	const uint64_t period = period_us(t, &s->need);
 
-	return now_us >= s->pause_us &&
-	       (s->need.kind == NEED_SERVERS || s->probed_us < s->wanted_us ||
-		now_us / period != s->probed_us / period);
+	if (s->need.kind == NEED_SERVERS || s->probed_us < s->wanted_us)
+		return s->pause_us;
+	return MAX(s->pause_us, (s->probed_us / period + 1) * period);
 }
 
 /* The lane's probe, which is begun if there is a free place. NULL: there is none. */
@@ -382,10 +385,15 @@ size_t fitness_table_due(struct fitness_table *t, uint64_t now_us, bool may_hang
 {
 	size_t count = 0;
 
+	if (now_us < t->quiet_until_us)
+		return 0;
+	t->quiet_until_us = UINT64_MAX;
 	for (struct shared *s = TAILQ_FIRST(&t->needs); s; s = TAILQ_NEXT(s, link)) {
+		const uint64_t from_us = due_us(t, s);
 		bool left_out = !may_hang && s->pause_us && need_is_path(s->need.kind);
-		struct fitness_probe *p = !left_out && is_due(t, s, now_us) ? probe_of(t, s) : NULL;
+		struct fitness_probe *p = !left_out && now_us >= from_us ? probe_of(t, s) : NULL;
 
+		t->quiet_until_us = MIN(t->quiet_until_us, from_us);
 		if (!p || p->began_us ||
 		    p->needs.count ==
 			(s->need.kind == NEED_DEFINITION ? PROBE_DEFINITIONS : PROBE_NEEDS))
@@ -483,6 +491,7 @@ void fitness_table_probed(struct fitness_table *t, struct fitness_probe *probe, 
 		}
 		release(t, s);
 	}
+	t->quiet_until_us = 0;
 	needs_done(&probe->needs);
 	free(probe->lane);
 	*probe = (struct fitness_probe){0};

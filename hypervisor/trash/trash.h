@@ -3,6 +3,7 @@
 #ifndef HV_HYPERVISOR_TRASH_TRASH_H
 #define HV_HYPERVISOR_TRASH_TRASH_H
 
+#include "hypervisor/job/mailbox.h"
 #include "hypervisor/task/step.h"
 #include "proto/trash_kind.h"
 #include "proto/trashkept.pb-c.h"
@@ -11,7 +12,7 @@
 
 /* ---- watch.c: expiry and room. It goes on without clusterd's word, but then nothing expires. */
 /* Main loop. */
-void trash_watch_init(qb_loop_t *loop);
+void trash_watch_init(qb_loop_t *loop, struct mailbox *mailbox);
 void trash_watch_set(const Hv__HvTrash *wanted);
 uint64_t trash_watch_bytes(const char *place);
 /* Any thread. The trash has changed, so the watch looks at once. */

@@ -12,10 +12,10 @@
 #include "proto/storage_kind.h"
 
 #include <pthread.h>
+#include <sys/param.h>
 #include <unistd.h>
 
-#define TICK_MS 250
-#define IDLE_TICK_MS 5000
+#define TICK_MS 250 /* while there is work */
 #define LIST_MS 10000
 #define RETRY_MS 5000
 #define HANGS_MS 900000
@@ -35,6 +35,7 @@ struct place {
 
 static struct {
 	qb_loop_t *loop;
+	struct mailbox *mailbox;
 	qb_loop_timer_handle timer;
 	struct place *first;
 	uint64_t listed_ms;
@@ -97,9 +98,12 @@ Hv__HvTrash *trash_watch_places(void)
 	return places(true);
 }
 
+static void tick_soon(void *unused);
+
 void trash_watch_wake(void)
 {
-	atomic_store(&watch.woken, true);
+	if (!atomic_exchange(&watch.woken, true) && watch.mailbox)
+		mailbox_post(watch.mailbox, tick_soon, NULL);
 }
 
 /* ---- main loop */
@@ -194,13 +198,23 @@ static void drop_unwanted(void)
 	}
 }
 
+static uint64_t pause_ms(void)
+{
+	const uint64_t now_ms = mono_ms();
+	uint64_t at_ms = watch.listed_ms ? watch.listed_ms + LIST_MS : 0;
+
+	for (const struct place *p = watch.first; p; p = p->next)
+		at_ms = p->sweep.child || !p->wanted ? 0 : MIN(at_ms, p->due_ms);
+	return MAX(at_ms, now_ms + TICK_MS) - now_ms;
+}
+
 static void tick(void *unused)
 {
 	bool woken = atomic_exchange(&watch.woken, false);
 	unsigned running = 0;
 
 	drop_unwanted();
-	if (woken || !watch.listed_ms || mono_ms() - watch.listed_ms > LIST_MS)
+	if (woken || !watch.listed_ms || mono_ms() - watch.listed_ms >= LIST_MS)
 		renew_places();
 	for (struct place *p = watch.first; p; p = p->next) {
 		running += p->sweep.child != NULL;
@@ -210,14 +224,20 @@ static void tick(void *unused)
 	for (struct place *p = watch.first; p; p = p->next)
 		if (!p->sweep.child && p->due_ms <= mono_ms() && running++ < AT_ONCE)
 			sweep(p);
-	qb_loop_timer_add(watch.loop, QB_LOOP_LOW,
-			  (watch.first ? TICK_MS : IDLE_TICK_MS) * 1000000ULL, NULL, tick,
+	qb_loop_timer_add(watch.loop, QB_LOOP_LOW, pause_ms() * 1000000ULL, NULL, tick,
 			  &watch.timer);
 }
 
-void trash_watch_init(qb_loop_t *loop)
+static void tick_soon(void *unused)
+{
+	qb_loop_timer_del(watch.loop, watch.timer);
+	qb_loop_timer_add(watch.loop, QB_LOOP_LOW, TICK_MS * 1000000ULL, NULL, tick, &watch.timer);
+}
+
+void trash_watch_init(qb_loop_t *loop, struct mailbox *mailbox)
 {
 	watch.loop = loop;
+	watch.mailbox = mailbox;
 	tick(NULL);
 }
 

@@ -98,13 +98,25 @@ static int find_marker(int dir, struct shown *ret)
 	return failed("its file " MARKER " cannot be used");
 }
 
+static bool is_content(const char *name)
+{
+	return strcmp(name, ".") != 0 && strcmp(name, "..") != 0 &&
+	       strcmp(name, "lost+found") != 0 && strncmp(name, OWN_FILES, strlen(OWN_FILES)) != 0;
+}
+
+/* readdir() would fetch hundreds of names from the server, at each probe. */
 bool folder_is_empty(DIR *dir)
 {
-	for (const struct dirent *e; (e = readdir(dir));)
-		if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0 &&
-		    strcmp(e->d_name, "lost+found") != 0 &&
-		    strncmp(e->d_name, OWN_FILES, strlen(OWN_FILES)) != 0)
-			return false;
+	_Alignas(struct dirent64) char names[1024];
+
+	for (ssize_t len; (len = getdents64(dirfd(dir), names, sizeof(names))) > 0;)
+		for (ssize_t at = 0; at < len;) {
+			const struct dirent64 *e = (const void *)(names + at);
+
+			if (is_content(e->d_name))
+				return false;
+			at += e->d_reclen;
+		}
 	return true;
 }
 
