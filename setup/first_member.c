@@ -14,7 +14,10 @@
 #define AUTHKEY "/etc/corosync/authkey"
 #define AUTHKEY_LEN 256 /* as corosync-keygen(8) makes it */
 
-/* token_coefficient: 0: else a host's loss is noticed 650 ms later with each further host. */
+/*
+ * token_coefficient: 0: else a host's loss is noticed 650 ms later with each further host.
+ * seqno_unchanged_const: 4: else an idle token goes round 30 times, at real-time priority, after each message and each pause.
+ */
 #define BASE                                                                                       \
 	HOST_MARK ", which keeps it the same on all hosts of the cluster.\n"                       \
 		  "totem {\n"                                                                      \
@@ -25,6 +28,7 @@
 		  "    crypto_hash: sha256\n"                                                      \
 		  "    token: 1000\n"                                                              \
 		  "    token_coefficient: 0\n"                                                     \
+		  "    seqno_unchanged_const: 4\n"                                                 \
 		  "}\n"                                                                            \
 		  "quorum {\n"                                                                     \
 		  "    provider: corosync_votequorum\n"                                            \

@@ -33,7 +33,8 @@ def add_bridge(lab: Lab, host: str) -> None:
 
 @contextlib.contextmanager
 def empty_cluster(name: str, build: Path, hosts: int) -> Iterator[Cluster]:
-    lab = Lab(f"{name}{os.getpid()}", bindir=build)
+    """The cluster "former" has the corosync.conf of 0.19.0's `init`."""
+    lab = Lab(f"{name}{os.getpid()}", bindir=build, idle_rotations=30 if name == "former" else None)
     try:
         lab.up(hosts)
         cluster = Cluster(lab)

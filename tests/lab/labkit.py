@@ -56,7 +56,7 @@ class Lab:
     """One lab, named as LAB_NAME does. Hosts are named by strings: "host1"."""
 
     def __init__(self, name, bindir=None, token=None, env="", watchdog="", witness=False, quorum="",
-                 sbd=False, luns=0, locks="", stock=False, root="", site="", cpu_query=False, lun_mib=16):
+                 sbd=False, luns=0, locks="", stock=False, root="", site="", cpu_query=False, lun_mib=16, idle_rotations=None):
         self.name = name
         self.hosts = []
         self._installed = {}
@@ -71,6 +71,8 @@ class Lab:
         self._env["LAB_QUORUM"] = quorum
         if token:
             self._env["LAB_TOKEN"] = str(token)
+        if idle_rotations:
+            self._env["LAB_IDLE_ROTATIONS"] = str(idle_rotations)
         self.token_ms = int(self._env.get("LAB_TOKEN") or 1000)
         self._env["LAB_WATCHDOG"] = watchdog
         self._env["LAB_LOCKS"] = locks

@@ -171,8 +171,7 @@ def end_to_end_test(node: str, marks: dict[str, list[str]], batch: str) -> Test:
         needs += ["build/debian", "build/packages"] if "machines" in marks else []
         needs += ["build/emulated", "build/packages"] if "emulated" in marks else []
     alone = bool(marks.keys() & {"alone", "timing", "emulated"})
-    # After each message corosync passes an idle token 30 times, which costs a lab a quarter of a core.
-    env = PYTEST_ENV | {"LAB_BINDIR": str(TOP / folder)} | ({} if alone else {"LAB_IDLE_ROTATIONS": "4"})
+    env = PYTEST_ENV | {"LAB_BINDIR": str(TOP / folder)}
     return Test(name_of_node(node), Pool.ALONE if alone else Pool.LAB, (node,),
                 "telling" in marks, tuple(needs), env=env, batch=batch, before_release=bool(set(marks.get("former", [])) - USUAL_RELEASES))
 

@@ -185,6 +185,7 @@ Test(member, the_timers_follow_the_number_of_links)
 	member_first_conf(&m);
 	cr_expect_null(strstr(m.corosync_conf, "knet_p"));
 	cr_expect(strstr(m.corosync_conf, "token_retransmits_before_loss_const: 20\n"));
+	cr_expect(strstr(m.corosync_conf, "seqno_unchanged_const: 4\n"));
 }
 
 Test(member, a_step_that_fails_says_what_the_program_said)

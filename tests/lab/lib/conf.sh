@@ -107,8 +107,6 @@ conf_corosync() {
         knet_ping_timeout: 3000
         knet_pong_count: 1
     }"
-    [ -z "${LAB_IDLE_ROTATIONS:-}" ] || timers+="
-    seqno_unchanged_const: $LAB_IDLE_ROTATIONS"
     cat <<TEXT
 totem {
     version: 2
@@ -117,7 +115,8 @@ totem {
     crypto_cipher: aes256
     crypto_hash: sha256
     token: $LAB_TOKEN
-    token_coefficient: 0$timers
+    token_coefficient: 0
+    seqno_unchanged_const: $LAB_IDLE_ROTATIONS$timers
 }
 quorum {
     provider: corosync_votequorum
