@@ -18,6 +18,8 @@
 #include <ctype.h>
 
 #define READS_A_TURN 32
+#define RENEWALS_AT_LEAST                                                                          \
+	256 /* in a turn, so that a stream of changes cannot keep a round from ending */
 
 struct kept_vm {
 	char *uuid, *name;
@@ -281,15 +283,16 @@ static void renew_leases(struct kept_cache *cache, struct kept_vm *e, const stru
 	lease_index_add(cache->leases, vm, &e->nics, &e->bridges, &e->leases);
 }
 
-/* True: its XML had to be parsed. */
-static bool read_vm(struct kept_cache *cache, const struct vm *vm)
+enum reading { UNCHANGED, RENEWED, PARSED };
+
+static enum reading read_vm(struct kept_cache *cache, const struct vm *vm)
 {
 	struct kept_vm *e = entry_of(cache, vm->uuid);
 	uint8_t names[2][CONTENT_NAME_LEN] = {0};
 	bool parses;
 
 	if (e && e->hash == vm->hash)
-		return false;
+		return UNCHANGED;
 	if (!e) {
 		e = hv_xcalloc(1, sizeof(*e));
 		e->uuid = hv_xstrdup(vm->uuid);
@@ -318,7 +321,7 @@ static bool read_vm(struct kept_cache *cache, const struct vm *vm)
 	}
 	renew_leases(cache, e, vm, parses);
 	renew_record(cache, e, vm);
-	return parses;
+	return parses ? PARSED : RENEWED;
 }
 
 static void forget_vm(struct kept_cache *cache, struct kept_vm *e)
@@ -358,10 +361,15 @@ static bool read_all(struct kept_cache *cache, const struct cluster *c)
 {
 	const size_t count = cluster_vm_count(c);
 
-	for (size_t n = 0, reads = 0; n < count; n++) {
+	for (size_t n = 0, reads = 0, renewals = 0; n < count; n++) {
+		enum reading did;
+
 		cache->next = (cache->next + 1) % count;
-		if (read_vm(cache, c->by_uuid.items[cache->next]) &&
-		    (++reads > READS_A_TURN || (cache->must_pause && cache->must_pause())))
+		did = read_vm(cache, c->by_uuid.items[cache->next]);
+		if (did == PARSED && ++reads > READS_A_TURN)
+			return false;
+		if ((did == PARSED || (did == RENEWED && ++renewals % RENEWALS_AT_LEAST == 0)) &&
+		    cache->must_pause && cache->must_pause())
 			return false;
 	}
 	for (size_t i = cache->vms.count; i-- > 0 && cache->vms.count > cluster_vm_count(c);)
@@ -377,7 +385,7 @@ static bool read_news(struct kept_cache *cache, const struct cluster *c, size_t 
 
 		if (!vm)
 			forget_vm(cache, entry_of(cache, vm_news_at(c, age)));
-		else if (read_vm(cache, vm) && ++reads > READS_A_TURN)
+		else if (read_vm(cache, vm) == PARSED && ++reads > READS_A_TURN)
 			return false;
 	}
 	return true;
