@@ -61,7 +61,7 @@ const PAGES = [
         load: lazy(async () => (await import("./networks/index.js")).networksPage) },
     { group: "Resources", path: "firewall", title: "Firewall", icon: "firewall", help: "doc/guide/firewall.md",
         load: lazy(async () => (await import("./firewall/index.js")).firewallPage) },
-    { group: "Resources", path: "devices", title: "Devices", icon: "device", help: "doc/reference/devices.md",
+    { group: "Resources", path: "devices", title: "Devices", icon: "device", help: "doc/guide/devices.md",
         load: lazy(async () => (await import("./devices/index.js")).devicesPage) },
 
     { group: "Protection", path: "backups", title: "Backups", icon: "backup", help: "doc/guide/backups.md",

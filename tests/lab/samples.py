@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Renews the manual's samples of output from a new lab. Needs root and a build.
 
-A sample is the indented block below `<!-- sample: NAME -->` in README.md or doc/guide. The scenes here type its commands, and the whole
-block is replaced. Progress lines are left out, and the cluster and its network get the manual's name and addresses.
+A sample is the indented block below `<!-- sample: NAME -->` in README.md, the guide or the reference. The scenes here type its commands,
+and the whole block is replaced. Progress lines are left out, and the cluster and its network get the manual's name and addresses.
 No page is changed unless every scene succeeds.
 """
 
@@ -274,7 +274,7 @@ def main() -> None:
             scene(terminal)
     finally:
         lab.down()
-    renew([TOP / "README.md", *sorted(TOP.glob("doc/guide/*.md"))], terminal.samples)
+    renew([TOP / "README.md", *sorted([*TOP.glob("doc/guide/*.md"), *TOP.glob("doc/reference/*.md")])], terminal.samples)
 
 
 if __name__ == "__main__":
