@@ -9,10 +9,12 @@
 #include "cli/output/fault.h"
 #include "cli/output/format.h"
 #include "cli/access/gate.h"
+#include "cli/parse/glossary.h"
 #include "cli/parse/keys.h"
 #include "cli/output/notice.h"
 #include "cli/access/permitted.h"
 #include "cli/access/stand_in.h"
+#include "cli/parse/synonym.h"
 #include "cli/parse/translate.h"
 #include "cli/vm/bulk.h"
 #include "cli/vm/cloud_settings.h"
@@ -123,25 +125,30 @@ static enum hv_rc set_colours(struct cli *cli)
 
 static enum hv_rc unknown_command(struct cli *cli, const char *const *words, size_t n)
 {
-	const char *group = command_group(words[0]);
-	size_t known = command_group_length(words, n);
-	_cleanup_free_ char *hint = NULL;
+	size_t known = 0;
+	_cleanup_free_ char *group = synonym_group(words, n, &known), *hint = NULL;
 
-	if (n == known) {
-		help_group(&cli->err, words, known);
+	if (n == command_group_length(words, n)) {
+		help_group(&cli->err, words, n);
 		return HV_USAGE;
 	}
 	hint = command_suggest(words, n);
 	if (!hint)
 		hint =
 		    group ? hv_xasprintf("hvcluster help %s", group) : hv_xstrdup("hvcluster help");
-	if (known == 2)
+	if (known >= 2 && n > 2)
 		return cli_fail(cli, HV_USAGE, hint, "there is no command '%s %s %s'", words[0],
 				words[1], words[2]);
-	if (group)
+	if (group && n > 1)
 		return cli_fail(cli, HV_USAGE, hint, "there is no command '%s %s'", words[0],
 				words[1]);
 	return cli_fail(cli, HV_USAGE, hint, "there is no command " SUBJECT, words[0]);
+}
+
+/* The former title of `config save`, which is mostly typed with the backups of VMs in mind. */
+static bool is_bare_backup(const struct cli *cli, const struct command *c)
+{
+	return c->run == cmd_backup && strcmp(cli->first_word, "backup") == 0;
 }
 
 /* Checks the number of words after the command's own. */
@@ -158,6 +165,9 @@ static enum hv_rc check_args(struct cli *cli, const struct command *c)
 						 : SAME_COMMAND " again for the rest",
 				SUBJECT " takes at most %u words at a time, and has got %zu", title,
 				c->max_args, cli->n_args);
+	if (cli->n_args > c->max_args && cli->other_meaning && is_bare_backup(cli, c))
+		return cli_fail(cli, HV_USAGE, hint, "there is no command 'backup %s'",
+				cli->args[0]);
 	if (cli->n_args > c->max_args)
 		return cli_fail(cli, HV_USAGE, hint, SUBJECT " does not take " SUBJECT, title,
 				strstr(cli->args[c->max_args], "://") ? "URL"
@@ -331,22 +341,46 @@ static enum hv_rc run_command(struct cli *cli, const struct command *c, int argc
 	return rc;
 }
 
-/* "vm set web1 ip=dhcp" is "vm cloud-init set web1 --ip=dhcp". */
-static enum hv_rc run_as_cloud_init(struct cli *cli, const char *const *words, size_t n)
+/* `words` follow the command's title. */
+static enum hv_rc run_words(struct cli *cli, const struct command *c, const char *const *words,
+			    size_t n)
 {
-	static const char *const title[] = {"vm", "cloud-init", "set"};
-	_cleanup_free_ char **owned = hv_xcalloc(n + 1, sizeof(*owned));
-	_cleanup_free_ char **argv = hv_xcalloc(n + 2, sizeof(*argv)); /* getopt reorders it */
-	enum hv_rc rc;
+	static const char *const cloud_init[] = {"vm", "cloud-init", "set"};
+	_cleanup_(own_words_done) struct own_words own = {0};
+	_cleanup_free_ char **argv = NULL;
 
-	argv[0] = (char *)title[2];
-	for (size_t i = 0; i < n; i++)
-		argv[i + 1] = owned[i] = cloud_key_as_option(words[i]);
-	rc = run_command(cli, command_find(title, ARRAY_SIZE(title), &(size_t){0}), (int)n + 1,
-			 argv);
-	for (size_t i = 0; i < n; i++)
-		free(owned[i]);
-	return rc;
+	if (c->run == cmd_vm_set && cloud_keys_only(words, n)) {
+		/* "vm set web1 ip=dhcp" is "vm cloud-init set web1 --ip=dhcp". */
+		c = command_find(cloud_init, ARRAY_SIZE(cloud_init), &(size_t){0});
+		for (size_t i = 0; i < n; i++)
+			own_words_add(&own, cloud_key_as_option(words[i]));
+	} else if (!cli->other_meaning && !is_bare_backup(cli, c)) {
+		synonym_words(c, words, n, &own);
+	}
+	if (own.at) {
+		words = (const char *const *)own.at;
+		n = own.n;
+	}
+	argv = hv_xcalloc(n + 2, sizeof(*argv)); /* getopt reorders it, and skips its first word */
+	argv[0] = (char *)c->name;
+	memcpy((void *)(argv + 1), (const void *)words, n * sizeof(*argv));
+	return run_command(cli, c, (int)n + 1, argv);
+}
+
+/*
+ * In a script "backup WORD" is `config save WORD`, whatever the word. A person who types "backup
+ * list" wants no file of that name. NULL: the words are no such view.
+ */
+static const struct command *view_of_backups(const struct cli *cli, const char *const *words,
+					     size_t n)
+{
+	const struct command *c;
+	size_t used = 0;
+
+	if (n != 2 || strcmp(words[0], "backup") != 0 || !confirm_is_possible(cli))
+		return NULL;
+	c = command_meant((const char *const[]){"backups", words[1]}, 2, &used);
+	return c && used == 2 && !c->min_args && command_is_harmless(c) ? c : NULL;
 }
 
 static bool asks_version(int argc, char **argv)
@@ -379,15 +413,15 @@ static enum hv_rc run(struct cli *cli, int argc, char **argv)
 		help_overview(cli->options.help ? &cli->out : &cli->err);
 		return cli->options.help ? HV_OK : HV_USAGE;
 	}
+	c = view_of_backups(cli, words, n);
+	if (c)
+		return run_words(cli, c, words + n, 0);
 	c = command_meant(words, n, &used);
 	cli->first_word = words[0];
 	if (c && c->run != cmd_help && c == command_find(words, n, &(size_t){0}))
 		cli->other_meaning = command_suggest(words, n);
-	if (c && c->run == cmd_vm_set && cloud_keys_only(words + used, n - used))
-		return run_as_cloud_init(cli, words + used, n - used);
-	if (c) /* getopt skips the first word: here the last one of the command's own */
-		return run_command(cli, c, (int)(n - used) + 1,
-				   argv + (argc - (int)(n - used) - 1));
+	if (c)
+		return run_words(cli, c, words + used, n - used);
 	used = command_group_length(words, n);
 	if (used && (cli->options.help || (n == used + 1 && (strcmp(words[used], "--help") == 0 ||
 							     strcmp(words[used], "-h") == 0)))) {
@@ -397,23 +431,44 @@ static enum hv_rc run(struct cli *cli, int argc, char **argv)
 	return unknown_command(cli, words, n);
 }
 
+/* False: the words name no topic, group or command. */
+static bool help_of_commands(const struct out *o, const char *const *words, size_t n,
+			     const char *term)
+{
+	size_t used = 0, len = 0;
+	const struct command *c = command_meant(words, n, &used);
+	_cleanup_free_ char *group = synonym_group(words, n, &len);
+
+	if (n == 1 && help_topic(o, words[0]))
+		return true;
+	if (group && len == n && (!c || *c->group)) {
+		char *sub = group;
+		const char *first = strsep(&sub, " ");
+
+		help_group(o, (const char *const[]){first, sub}, sub ? 2 : 1);
+		return true;
+	}
+	/* "restore point" is a term, and no command with a word. */
+	if (!c || (used < n && (used <= command_group_length(words, n) || glossary_has(term))))
+		return false;
+	help_command(o, c);
+	return true;
+}
+
 enum hv_rc cmd_help(struct cli *cli)
 {
-	size_t used = 0, n = cli->n_args;
-	const struct command *c = command_meant(cli->args, n, &used);
+	_cleanup_buffer_ struct buffer term = {0};
 
+	for (size_t i = 0; i < cli->n_args; i++)
+		buffer_printf(&term, "%s%s", i ? " " : "", cli->args[i]);
 	if (cli->options.json || cli->options.schemas)
 		return help_json(cli);
-	if (n == 1 && help_topic(&cli->out, cli->args[0]))
-		return HV_OK;
-	if (n == 0)
+	if (!cli->n_args)
 		help_overview(&cli->out);
-	else if (n == command_group_length(cli->args, n) && (!c || *c->group))
-		help_group(&cli->out, cli->args, n);
-	else if (c && (used == n || used > command_group_length(cli->args, n)))
-		help_command(&cli->out, c);
-	else
-		return unknown_command(cli, cli->args, n);
+	else if (help_of_commands(&cli->out, cli->args, cli->n_args, term.data))
+		glossary_append(&cli->out, term.data);
+	else if (!glossary_explain(&cli->out, term.data))
+		return unknown_command(cli, cli->args, cli->n_args);
 	return HV_OK;
 }
 

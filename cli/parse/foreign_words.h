@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * foreign_words.h - words of Proxmox VE, virsh, pcs, Incus and Hyper-V, and their counterparts. They
- * give hints (suggest.c). Only the two tables of synonyms run a command (synonym.c).
+ * give hints (suggest.c). Only the tables of synonyms run a command (synonym.h).
  *
  * `typed` is a row of words, in any case. Each word has its alternatives between '|', and '*' is
  * any word but an option or a noun. The longest match counts, and of equal ones the first.
@@ -21,14 +21,21 @@ extern const struct counterpart foreign_nouns[];
 extern const struct counterpart foreign_verbs[];
 /* `meant` is the hint. The further words are appended, unless it has a PLACEHOLDER or is a help. */
 extern const struct counterpart foreign_phrases[];
+/*
+ * `meant` has the groups that may follow the group `typed`, as in "vm disk list". After any other
+ * group a noun is a word of that group: "firewall rule" is no rule of placement.
+ */
+extern const struct counterpart noun_parts[];
 
 /*
  * A word is a synonym only if it does the same in all those products, and no more or less harm. So
  * "vm delete" is none, which deletes the disks elsewhere, nor "vm poweroff" or "vm suspend". Scripts
  * come to rely on a synonym, so none is removed. Case counts.
  */
-/* `meant` is a group. */
+/* `meant` is a group. The plural of a group's own name needs no row. */
 extern const struct counterpart synonym_nouns[];
+/* `meant` is a title, or "" for words that must stay a hint. */
+extern const struct counterpart synonym_phrases[];
 struct synonym_verb {
 	const char *groups; /* between '|'; "": each that has `meant` */
 	const char *typed, *meant;
@@ -56,5 +63,7 @@ struct foreign_option {
 	const char *meant;
 };
 extern const struct foreign_option foreign_options[];
+/* Here `typed` has its hyphens, and AS_OPTION also stands for a key of that name. */
+extern const struct foreign_option synonym_options[];
 
 #endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/parse/commands.h"
+#include "cli/parse/glossary.h"
 #include "cli/parse/keys.h"
 #include "cli/parse/option_rows.h"
 #include "cli/parse/topics.h"
@@ -11,7 +12,7 @@
 #define SUMMARY_COLUMN 36
 
 /* Lists show a synopsis without options, because most are rare. */
-static void put_line(const struct out *o, const struct command *c)
+void help_line(const struct out *o, const struct command *c)
 {
 	_cleanup_free_ char *title = command_title(c);
 	const char *space = *c->words ? " " : "";
@@ -40,7 +41,8 @@ void help_overview(const struct out *o)
 		out_beside(o, 15, 16, t->words);
 	}
 	fputs("\n'hvcluster help TOPIC' and 'help NOUN' list commands, and 'help all' lists all.\n"
-	      "'hvcluster help COMMAND' explains one. See also hvcluster(8).\n",
+	      "'help COMMAND' explains one, and 'help TERM' a term. See also hvcluster(8).\n"
+	      "The failover of VMs is automatic: 'hvcluster help failover' explains it.\n",
 	      o->file);
 }
 
@@ -55,7 +57,7 @@ bool help_topic(const struct out *o, const char *name)
 		out_printf(o, BOLD, "%s:\n", t->name);
 		for (size_t i = 0; i < command_count(); i++)
 			if (topic_of_command(command_at(i)) == t)
-				put_line(o, command_at(i));
+				help_line(o, command_at(i));
 		fputc('\n', o->file);
 	}
 	if (found)
@@ -74,7 +76,7 @@ void help_group(const struct out *o, const char *const *words, size_t n)
 		const struct command *c = command_at(i);
 
 		if (strcmp(c->group, group) == 0 && (n == 1 || command_name_after(c, words[1])))
-			put_line(o, c);
+			help_line(o, c);
 	}
 	fprintf(o->file, "\n'hvcluster help %s COMMAND' explains one.\n", title);
 }

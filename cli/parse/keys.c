@@ -180,8 +180,7 @@ bool key_is_synonym(const char *typed, const char *name)
 	return false;
 }
 
-/* By its name, or a duration's without the unit. */
-static bool key_find(const char *keys, const char *typed, struct key *ret)
+bool key_find(const char *keys, const char *typed, struct key *ret)
 {
 	for (size_t i = 0; key_at(keys, i, ret); i++)
 		if (strcmp(ret->name, typed) == 0)

@@ -12,6 +12,8 @@ struct key {
 
 /* Key i of a row's `keys`, which may be NULL. False: there are no more. */
 bool key_at(const char *keys, size_t i, struct key *ret);
+/* Finds a key by its name, or a duration's without the unit. */
+bool key_find(const char *keys, const char *typed, struct key *ret);
 /* Finds the key that a wrong key or option probably means. */
 bool key_near(const char *keys, const char *typed, struct key *ret);
 /* Is `typed` another tool's word for this key or option? */

@@ -12,7 +12,9 @@
 #include "cli/parse/commands.h"
 #include "cli/apply/kind.h"
 #include "cli/parse/foreign_words.h"
+#include "cli/parse/glossary.h"
 #include "cli/output/format.h"
+#include "cli/parse/synonym.h"
 #include "cli/parse/translate.h"
 
 #include <ctype.h>
@@ -29,7 +31,8 @@ struct line {
 	size_t n;
 	const struct command *command; /* that the first `used` words name; may be NULL */
 	size_t used;
-	size_t group; /* the number of words that name a group */
+	size_t group;	  /* the number of words that name a group */
+	const char *noun; /* the group that the first word names, or "" */
 	unsigned rewrites;
 };
 
@@ -47,6 +50,7 @@ static void line_init(struct line *l, char *text)
 			l->words[l->n++] = word;
 	l->command = command_find(l->words, l->n, &l->used);
 	l->group = command_group_length(l->words, l->n);
+	l->noun = l->group ? command_group(l->words[0]) : "";
 }
 
 static char *with_rest(const char *start, const struct line *l, size_t from)
@@ -65,8 +69,6 @@ bool command_is_harmless(const struct command *command)
 }
 
 /* ---- the tables */
-
-static bool is_noun(const char *word);
 
 static bool is_among(const char *word, const char *choices)
 {
@@ -100,7 +102,7 @@ static size_t look_up(const struct counterpart *table, const char *const *words,
 	return longest;
 }
 
-static bool is_noun(const char *word)
+bool is_noun(const char *word)
 {
 	const char *meant;
 
@@ -112,9 +114,7 @@ static bool is_noun(const char *word)
 /* The command's last word, if the others are the line's group; else NULL. */
 static const char *verb_in(const struct line *l, const struct command *c)
 {
-	const char *group = l->group ? command_group(l->words[0]) : NULL;
-
-	if (strcmp(c->group, group ? group : "") != 0)
+	if (strcmp(c->group, l->noun) != 0)
 		return NULL;
 	return l->group == 2 ? command_name_after(c, l->words[1]) : c->name;
 }
@@ -231,14 +231,14 @@ static char *by_noun(const struct line *l)
 	return len && len >= l->used ? rewrite(l, len, meant) : NULL;
 }
 
-/* "pool-list", "Start-VM", and with `at` 1 "vm add-disk" */
+/* "pool-list", "Start-VM", "vm.power", and with `at` 1 "vm add-disk" */
 static char *by_halves(const struct line *l, size_t at)
 {
-	const char *word = l->words[at], *hyphen = strchr(word, '-');
+	const char *word = l->words[at], *hyphen = strpbrk(word, "-.");
 	_cleanup_free_ char *start = NULL;
-	_cleanup_free_ char *first = hv_xstrndup(word, strcspn(word, "-"));
+	_cleanup_free_ char *first = hv_xstrndup(word, strcspn(word, "-."));
 
-	if (!hyphen || (!is_noun(first) && !is_noun(hyphen + 1)))
+	if (!hyphen || (!is_noun(first) && (*hyphen == '.' || !is_noun(hyphen + 1))))
 		return NULL;
 	start = hv_xasprintf("%s %s", first, hyphen + 1);
 	for (char *p = start; *p; p++)
@@ -264,13 +264,34 @@ static char *without_verb(const struct line *l)
 	return n == 2 ? hint_of(by_verb(l, "create"), l, l->group) : NULL;
 }
 
+/* Is the hint about the line's group, or about a part of it? */
+static bool stays_in_group(const struct line *l, const char *hint)
+{
+	_cleanup_(line_done) struct line meant = {0};
+	const char *parts = "", *group;
+
+	line_init(&meant, hv_xstrdup(hint));
+	group = command_group(
+	    meant.words[meant.n > 1 && meant.command && meant.command->run == cmd_help]);
+	look_up(noun_parts, &l->noun, 1, &parts);
+	return group && (strcmp(group, l->noun) == 0 || is_among(group, parts));
+}
+
+/* "vm disk list", "vm add-disk" */
+static char *by_part(const struct line *l)
+{
+	_cleanup_free_ char *hint = is_noun(l->words[1]) ? rewrite(l, 1, "") : by_halves(l, 1);
+
+	return hint && stays_in_group(l, hint) ? steal_ptr(hint) : NULL;
+}
+
 static char *in_group(const struct line *l)
 {
 	const char *typed = l->n > l->group ? l->words[l->group] : "";
 	char *hint = hint_of(by_synonym(l, typed), l, l->group + 1);
 
-	if (!hint && !l->command && l->group == 1 && *typed) /* "vm disk list" */
-		hint = is_noun(typed) ? rewrite(l, 1, "") : by_halves(l, 1);
+	if (!hint && !l->command && l->group == 1 && *typed)
+		hint = by_part(l);
 	if (!hint)
 		hint = hint_of(by_slip(l, typed), l, l->group + 1);
 	return hint || (l->command && !l->rewrites) ? hint : without_verb(l);
@@ -320,11 +341,19 @@ static char *without_group(const struct line *l)
 static char *by_swap(const struct line *l)
 {
 	_cleanup_free_ char *start = NULL;
+	const char *const nouns[] = {l->words[1], l->words[2]};
+	const char *meant;
 
 	if (l->n < 2 || is_noun(l->words[0]) || !is_noun(l->words[1]))
 		return NULL;
 	if (l->command && !*l->command->group && l->command->max_args)
 		return NULL; /* "init cluster" has a name */
+	if (l->n > 2 && is_noun(nouns[1]) &&
+	    (look_up(foreign_phrases, nouns, 2, &meant) == 2 ||
+	     look_up(foreign_nouns, nouns, 2, &meant) == 2)) { /* "add firewall rule" */
+		start = hv_xasprintf("%s %s %s", nouns[0], nouns[1], l->words[0]);
+		return rewrite(l, 3, start);
+	}
 	start = hv_xasprintf("%s %s", l->words[1], l->words[0]);
 	return rewrite(l, 2, start);
 }
@@ -457,6 +486,8 @@ char *command_suggest(const char *const *words, size_t n)
 		hint = as_vm_backup(&l);
 	if (!hint)
 		hint = help_of_noun(&l);
+	if (!hint && !l.command && !l.group && glossary_has(l.words[0]))
+		hint = hv_xasprintf("help %s", l.words[0]);
 	if (!hint)
 		return NULL;
 	line_init(&meant, hv_xstrdup(hint));

@@ -82,7 +82,7 @@ static int place_of(const struct translation *t, const char *types)
 
 /* ---- values */
 
-static bool fits(const char *form, const char *value)
+bool value_fits(const char *form, const char *value)
 {
 	const struct type *type = form_type(form);
 	_cleanup_free_ char *why = NULL;
@@ -162,7 +162,7 @@ static bool put_value(struct translation *t, struct buffer *b, const char *name,
 		return false;
 	value = hv_xasprintf("%s%s", typed, unit_for(t, name, form, typed));
 	buffer_printf(b, "%s", value);
-	return fits(form, value);
+	return value_fits(form, value);
 }
 
 /* ---- options */
@@ -330,9 +330,10 @@ static bool put_words(const struct translation *t, struct buffer *line)
 		if (!word && taken == t->n_words)
 			break;
 		word = word ? word : t->words[taken++];
-		f = fits(form, word) ? NULL : entry_for(t, word, true);
+		f = value_fits(form, word) ? NULL : entry_for(t, word, true);
 		word = f && f->how == OTHER_WORD ? f->meant : word;
-		if (!fits(form, word) || (form && strstr(form, "=VALUE") && !strchr(word, '=')))
+		if (!value_fits(form, word) ||
+		    (form && strstr(form, "=VALUE") && !strchr(word, '=')))
 			return false;
 		buffer_printf(line, " %s", word);
 	}

@@ -13,6 +13,9 @@
  */
 char *translate(const struct command *c, const char *const *words, size_t n);
 
+/* May the value be one of that form (types.h)? A secret is none. */
+bool value_fits(const char *form, const char *value);
+
 /* suggest.c: the whole hint, for words as they were typed. May be NULL. The caller frees. */
 char *command_suggest_options(const struct command *c, const char *const *words, size_t n);
 

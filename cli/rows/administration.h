@@ -204,6 +204,6 @@ COMMAND("debug", "bundle", "[OUTPUT]", "collect what a bug report needs, without
 	"then each is looked for in every file.\n"
 	"The README in the archive says what was found, and what is missing.",
 	0, 1, OPTIONS(SHOWS), LOCAL_ROOT, cmd_debug_bundle, ANSWER(json_bundle))
-COMMAND("", "help", "[COMMAND...]", "explain a command, or list those of a group, of a topic, or all",
+COMMAND("", "help", "[COMMAND...]", "explain a command or a term, or list the commands of a group, of a topic, or all",
 	NULL, 0, 3, OPTIONS(SHOWS, OPT_SCHEMAS), ANY_USER, cmd_help, ANSWER(json_help), .by_grant = true)
 /* clang-format on */

@@ -46,7 +46,11 @@ def test_each_snapshot_has_the_size_of_what_was_written_after_it(lab, cluster):
     api = Api(cluster)
     member = api.client(api.token("anna", "viewer", "--vm", "a"))
     assert sizes(member.get("/v1/vms/-/snapshots").json()) == [("a", "one", 2), ("a", "two", 5)]
-    assert member.post("/v1/run", {"words": ["vm", "shutdown", "a"]}).json()["exit_status"] == 8, "a synonym needs the same role"
+    for guess, command, status in (("vm shutdown a", "vm stop a", 8), ("Stop-VM -Name a", "vm stop a", 8),
+                                   ("vm set a --cpus 2", "vm set a vcpus=2", 8), ("describe vm b", "vm show b", 3),
+                                   ("get disks --vm a -o json", "disk list a --json", 0)):
+        guessed, own = (member.post("/v1/run", {"words": line.split()}).json() for line in (guess, command))
+        assert guessed["exit_status"] == own["exit_status"] == status, f"'{guess}' needs the same grant"
 
 
 def test_the_page_deletes_selected_snapshots_and_edits_cloud_init(lab, cluster):

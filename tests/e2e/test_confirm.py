@@ -55,11 +55,13 @@ def test_only_a_person_is_asked(cluster):
     done("vm discard asked", "y\n")
     assert cluster.vms()["asked"]["state"] == "stopped"
 
-    declined("backup list", "n\n", "hvcluster backups list")
+    assert typed(cluster, "backup list") == typed(cluster, "backups list")
+    declined("backup nightly", "n\n", "passwords", "hvcluster help backups")
     declined("backup asked", "n\n", "hvcluster vm backup asked")
 
     first, _, third = disks()[:3]
     declined("disk remove asked VDC --delete", "\n", third)
+    declined("vm disk detach --vm asked vdc --delete", "\n", third)
     done("disk remove asked vdc --delete", "yes\n")
     done("disk remove asked vdb")
 

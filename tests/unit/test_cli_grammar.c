@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* NOUN VERB: former titles, hints for other tools' words, the help's topics, `show` and `set`. */
 #include "base/text.h"
+#include "cli/access/caller.h"
 #include "cli/parse/commands.h"
 #include "cli/parse/foreign_words.h"
 #include "cli/parse/keys.h"
 #include "cli/parse/option_rows.h"
+#include "cli/parse/synonym.h"
 #include "cli/parse/topics.h"
 #include "cli/parse/types.h"
 #include "clusterd/requests/backup_readers.h"
@@ -32,6 +34,7 @@ static void assert_still_there(char *line)
 	const struct command *c = command_find(words, n, &used);
 
 	cr_assert(c && used == n, "%s", former);
+	cr_expect(command_meant(words, n, &used) == c && used == n, "a synonym takes %s", former);
 	title = command_title(c);
 	if (strcmp(title, former) != 0)
 		cr_expect_str_eq(command_former_title(c) ? command_former_title(c) : title, former);
@@ -39,11 +42,14 @@ static void assert_still_there(char *line)
 	cr_expect(c->max_args >= strtoul(strsep(&line, "|"), NULL, 10), "%s", former);
 	for (char *option; (option = strsep(&line, " ")) && *option;) {
 		_cleanup_free_ char *why = NULL;
+		_cleanup_(own_words_done) struct own_words own = {0};
 		struct options o = {0};
 		enum hv_rc rc = options_parse(&o, title, c->options, 2,
 					      (char *[]){title, option, NULL}, words, &n, &why);
 
 		cr_expect(rc == HV_OK && n == 0, "%s %s: %s", former, option, why);
+		synonym_words(c, (const char *const[]){option}, 1, &own);
+		cr_expect_null(own.at, "a synonym takes %s %s", former, option);
 	}
 }
 
@@ -105,6 +111,14 @@ static const char *const guesses[][2] = {
     {"Restore-VMSnapshot a b", "vm snapshot revert a b"},
     {"remove alert a", "alert remove a"},
     {"stroage list", "storage list"},
+    {"firewall group delete web", "firewall remove web"},
+    {"firewall constraint add a", ""},
+    {"token revoke alice", "access token remove alice"},
+    {"user passwd alice", "access user set USER --password-file -"},
+    {"failover", "help failover"},
+    {"quarantine", "help quarantine"},
+    {"vm.destroy a",
+     "vm stop VM --force switches it off; hvcluster vm remove VM --delete-disks deletes it"},
     {"init cluster", ""},
     {"node drain h", ""},
     {"vm start a", ""},
@@ -161,6 +175,60 @@ static const char *const synonyms[][2] = {
     {"roll ls", "roll ls"},
     {"snapshot a", ""},
     {"vm lss", ""},
+    {"host undrain h", "host resume h"},
+    {"network create n --vlan 5", "network add n --vlan 5"},
+    {"disk detach a vdb", "disk remove a vdb"},
+    {"firewall group create web", "firewall add web"},
+    {"san list", "storage luns"},
+    {"token list", "access token list"},
+    {"firewalls", "firewall list"},
+    {"vm snapshots a", "vm snapshot list a"},
+    {"backups jobs list", "backups job list"},
+    {"get nodes -o json", "host list --json"},
+    {"describe vm a", "vm show a"},
+    {"create vm snapshot a b", "vm snapshot create a b"},
+    {"start vm a", "vm start a"},
+    {"start a", "vm start a"},
+    {"ps -a", "vm list"},
+    {"Get-VM", "vm list"},
+    {"Start-VM -Name a", "vm start a"},
+    {"net-list --all", "network list"},
+    {"datastore.info", "storage list"},
+    {"vm set --memory 192M a --cpus=2", "vm set a memory=192M vcpus=2"},
+    {"vm set a cores=2 --stop-timeout 2m", "vm set a vcpus=2 stop_timeout=2m"},
+    {"vm create --name a --cpus 2 --network br0", "vm create a --vcpus=2 --network br0"},
+    {"vm create a memory=1G", "vm create a --memory=1G"},
+    {"vm migrate a --host h", "vm migrate a h"},
+    {"vm disk add a --size 1G --bus scsi", "disk add a 1G bus=scsi"},
+    {"host set h --zone east", "host set h zone=east"},
+    /* Two words are too many for a file. */
+    {"backup list a", "backups list a"},
+    {"backup job list", "backups job list"},
+    {"backup create a --full", "vm backup a --full"},
+    /* These have a meaning already. */
+    {"backup list", "config save list"},
+    {"backup jobs --overwrite --color never", "config save jobs --overwrite --color never"},
+    {"restore vm a", "config restore vm a"},
+    {"export vm a", "export vm a"},
+    {"vm backup list", "vm backup list"},
+    {"vm set a --tag t memory=1G", "vm set a --tag t memory=1G"},
+    {"fence add h d --opt delay=5 --format json", "fence add h d --opt delay=5 --json"},
+    {"vm exec a -- ls --format json", "vm exec a -- ls --format json"},
+    /* These have several meanings, and are left for the command to refuse. */
+    {"backup restore a", "config save restore a"},
+    {"token create a", "token create a"},
+    {"vm set a --memory 4096", "vm set a --memory 4096"},
+    {"vm set a --cpus 2 --cores 4", "vm set a --cpus 2 --cores 4"},
+    {"vm set a --memory 1G --frob", "vm set a --memory 1G --frob"},
+    {"vm set a --cpu host", "vm set a --cpu host"},
+    {"vm clone --name b a", "vm clone --name b a"},
+    {"add firewall rule", ""},
+    {"stop --all", ""},
+    {"start host", ""},
+    {"logs a", ""},
+    {"remove vm a", ""},
+    {"Restart-VM a", ""},
+    {"net-create a.xml", ""},
     /* These do more harm elsewhere, or less. */
     {"vm shutdown a --timeout 60", ""},
     {"vm shutdown a --time=60", ""},
@@ -185,17 +253,25 @@ Test(cli_grammar, a_synonym_runs_only_if_it_does_the_same_elsewhere)
 	for (size_t i = 0; i < ARRAY_SIZE(synonyms); i++) {
 		_cleanup_free_ char *copy = hv_xstrdup(synonyms[i][0]);
 		_cleanup_buffer_ struct buffer line = {0};
+		_cleanup_(own_words_done) struct own_words own = {0};
 		const char *words[16] = {0};
 		size_t n = split(copy, words), used = 0;
 		const struct command *c = command_meant(words, n, &used);
 		_cleanup_free_ char *title = c ? command_title(c) : hv_xstrdup("");
 
 		buffer_printf(&line, "%s", title);
-		while (c && used < n)
+		if (c)
+			synonym_words(c, words + used, n - used, &own);
+		for (size_t k = 0; k < own.n; k++)
+			buffer_printf(&line, " %s", own.at[k]);
+		while (c && !own.at && used < n)
 			buffer_printf(&line, " %s", words[used++]);
 		cr_expect(strcmp(line.len ? line.data : "", synonyms[i][1]) == 0, "%s: %s",
-			  synonyms[i][0], title);
+			  synonyms[i][0], line.data);
 	}
+	for (const struct counterpart *p = synonym_phrases; p->typed; p++)
+		if (*p->meant)
+			command_of(p->meant);
 	for (const struct synonym_verb *v = synonym_verbs; v->typed; v++) {
 		_cleanup_free_ char *groups = hv_xstrdup(v->groups);
 
@@ -205,6 +281,216 @@ Test(cli_grammar, a_synonym_runs_only_if_it_does_the_same_elsewhere)
 			command_of(title);
 		}
 	}
+}
+
+/* The result of a remote caller's line up to the gate, and what the gate has said. */
+static char *verdict(const char *line, enum role role)
+{
+	_cleanup_free_ char *copy = hv_xstrdup(line);
+	struct caller caller = {.role = role, .only_judged = true};
+	const char *words[17] = {0};
+	char *said = NULL;
+	size_t len;
+	FILE *out = open_memstream(&said, &len);
+	struct cli cli = {
+	    .service = "hv-none", .caller = &caller, .in = stdin, .out.file = out, .err.file = out};
+
+	split(copy, words);
+	fprintf(out, "status %d", caller_run_words(&cli, words, NULL));
+	fclose(out);
+	return said;
+}
+
+Test(cli_grammar, the_gate_judges_a_synonym_as_its_command)
+{
+	unsigned refused = 0;
+
+	for (size_t i = 0; i < ARRAY_SIZE(synonyms); i++) {
+		if (!*synonyms[i][1] || text_starts(synonyms[i][1], "config "))
+			continue;
+		for (enum role role = VIEWER; role <= ADMIN; role++) {
+			_cleanup_free_ char *guessed = verdict(synonyms[i][0], role);
+			_cleanup_free_ char *own = verdict(synonyms[i][1], role);
+
+			cr_expect_str_eq(guessed, own, "%s: %s, not %s", synonyms[i][0], guessed,
+					 own);
+			refused += text_ends(own, "status 8");
+		}
+	}
+	cr_expect_gt(refused, 20);
+}
+
+/* ---- the law: a hint stays with the subject of the guess, and loses no data unasked */
+
+/* Written out again: the first words of the commands that belong to a group's subject, too. */
+static const char *const related[][2] = {
+    {"vm", "disk|nic|media|tag|template|backups|replica|firewall|rule|op|top|events|devices|device|"
+	   "failover"},
+    {"template", "vm|disk|nic|tag"},
+    {"host", "fence|device|token|join|roll|top|events|vm|failover"},
+    {"storage", "image|array|trash|disk"},
+    {"disk", "vm"},
+    {"media", "disk"},
+    {"network", "nic"},
+    {"backups", "vm|config"},
+    {"config", "apply|settings|vm|devices"},
+    {"fence", "report"},
+    {"upgrade", "roll"},
+    {"access", "project"},
+    {"api", "access"},
+    {"site", "replica"},
+};
+
+#define ASKS_FOR_LOSS                                                                              \
+	"remove|delete|del|rm|destroy|undefine|unregister|drop|revoke|forget|prune|purge|gc|"      \
+	"clean|cleanup|empty|"                                                                     \
+	"discard|revert|rollback|restore|apply|failover|promote|takeover"
+
+static bool is_related(const char *group, const char *first)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(related); i++)
+		if (strcmp(related[i][0], group) == 0 && is_one_of(first, related[i][1]))
+			return true;
+	return strcmp(group, first) == 0;
+}
+
+/* `roll` and `vm set` may ask first, but for a reboot. A detached disk keeps its file. */
+static bool loses_unasked(const struct command *c, const char *const *typed, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (is_one_of(typed[i], ASKS_FOR_LOSS) || strcmp(typed[i], c->name) == 0)
+			return false;
+	return c->loses && c->run != cmd_roll && c->run != cmd_vm_set &&
+	       strcmp(c->group, "disk") != 0;
+}
+
+/* `group` is "" for a guess without one. */
+static void expect_lawful(const char *group, const char *rest)
+{
+	_cleanup_free_ char *line = hv_xasprintf("%s%s%s", group, *group ? " " : "", rest);
+	_cleanup_free_ char *copy = hv_xstrdup(line), *hint = NULL;
+	const char *typed[16] = {0};
+	size_t n = split(copy, typed), used = 0;
+
+	hint = command_suggest(typed, n);
+	for (const char *p = hint ? hint : ""; (p = strstr(p, "hvcluster "));) {
+		_cleanup_free_ char *way = NULL;
+		const char *words[16] = {0};
+		const struct command *c;
+
+		p += strlen("hvcluster ");
+		way = hv_xstrndup(p, strcspn(p, ",;"));
+		c = command_find(words, split(way, words), &used);
+		if (*group && !is_related(group, words[c && c->run == cmd_help]))
+			cr_expect_fail("%s: %s is of another topic", line, hint);
+		if (c && loses_unasked(c, typed, n))
+			cr_expect_fail("%s: %s loses data", line, hint);
+	}
+}
+
+/* Calls expect_lawful() with each word of the table's rows of one word. */
+static void try_words(const char *group, const struct counterpart *table, bool all,
+		      const char *rest)
+{
+	for (; table->typed; table++) {
+		_cleanup_free_ char *copy = hv_xstrndup(table->typed, strcspn(table->typed, " "));
+
+		for (char *choices = copy, *word; (word = strsep(&choices, "|"));) {
+			_cleanup_free_ char *guess = hv_xasprintf("%s %s", word, rest);
+
+			if (all || word == copy)
+				expect_lawful(group, guess);
+		}
+	}
+}
+
+static bool is_first_of_group(size_t i)
+{
+	for (size_t k = 0; k < i; k++)
+		if (strcmp(command_at(k)->group, command_at(i)->group) == 0)
+			return false;
+	return *command_at(i)->group;
+}
+
+Test(cli_grammar, no_second_noun_leads_a_hint_to_another_topic)
+{
+	for (size_t i = 0; i < command_count(); i++) {
+		if (!is_first_of_group(i))
+			continue;
+		try_words(command_at(i)->group, foreign_nouns, false, "create a");
+		for (size_t k = 0; k < command_count(); k++) {
+			const char *noun = command_at(k)->group;
+			_cleanup_free_ char *list = hv_xasprintf("%s list", noun);
+			_cleanup_free_ char *add = hv_xasprintf("add-%s a", noun);
+
+			if (!is_first_of_group(k))
+				continue;
+			expect_lawful(command_at(i)->group, list);
+			expect_lawful(command_at(i)->group, add);
+		}
+	}
+}
+
+Test(cli_grammar, no_verb_leads_a_hint_to_another_topic_or_to_a_loss)
+{
+	static const char *const harmless[] = {"failover",	  "failover a", "vm failover a",
+					       "vm disconnect a", "detach a",	"image detach a"};
+
+	for (size_t i = 0; i < command_count(); i++)
+		if (is_first_of_group(i))
+			try_words(command_at(i)->group, foreign_verbs, true, "a");
+	try_words("", foreign_verbs, true, "a");
+	for (size_t i = 0; i < ARRAY_SIZE(harmless); i++) {
+		_cleanup_free_ char *copy = hv_xstrdup(harmless[i]);
+		const char *words[16] = {0};
+		_cleanup_free_ char *hint = command_suggest(words, split(copy, words));
+
+		cr_expect(!hint || !command_of(hint + strlen("hvcluster "))->loses, "%s: %s",
+			  harmless[i], hint);
+	}
+}
+
+/* ---- the glossary */
+
+/* `term` has hyphens for its spaces. `meaning` is its cell, which counts up to the first markup. */
+static void expect_explained(const char *term, const char *meaning)
+{
+	_cleanup_free_ char *line = hv_xasprintf("hvcluster help %s", term);
+	_cleanup_free_ char *start = hv_xstrndup(meaning, strcspn(meaning, "`*[|"));
+	_cleanup_free_ char *said = hv_xstrdup(runs(NULL, line, 0)->out);
+
+	for (char *end; (end = strchr(said, '\n'));)
+		*end = ' ';
+	must_have(said, start);
+}
+
+Test(cli_grammar, help_explains_each_term_of_the_glossary)
+{
+	_cleanup_free_ char *path = hv_xasprintf("%s/doc/guide/glossary.md", getenv("srcdir"));
+	_cleanup_free_ char *page = file_load(path, 1 << 20, NULL);
+	char *rest = strstr(page, "| term | meaning |\n|--");
+	unsigned count = 0;
+
+	cr_assert(rest, "`help` finds its terms by this heading");
+	strsep(&rest, "\n");
+	strsep(&rest, "\n");
+	for (char *row; (row = strsep(&rest, "\n")) && *row++ == '|'; count++) {
+		char *terms = strsep(&row, "|");
+
+		for (char *space; (space = strchr(terms, ' '));)
+			*space = '-';
+		terms[strlen(terms) - 1] = '\0';
+		for (char *term; (term = strsep(&terms, ","));)
+			expect_explained(term + 1, row);
+	}
+	cr_expect_gt(count, 30);
+	must_have(runs(NULL, "hvcluster help failover", 0)->out, "report failover");
+	must_have(runs(NULL, "hvcluster help drain", 0)->out, "usage: hvcluster host drain");
+	must_lack(runs(NULL, "hvcluster help restore points", 0)->out, "usage:");
+	must_have(runs(NULL, "hvcluster help vmotion", 0)->out, "'vm migrate'");
+	must_have(runs(NULL, "hvcluster help vzdump", 0)->out, "'vm backup'");
+	must_have(runs(NULL, "hvcluster help frobnicate", 2)->err, "there is no command");
+	must_have(runs(NULL, "hvcluster --help", 0)->out, "failover");
 }
 
 /* Without `c`, of any command. */
@@ -331,7 +617,8 @@ TestSuite(cli_verbs, .init = begin, .fini = end_served, .timeout = 60);
 Test(cli_verbs, a_refused_word_names_the_command_that_it_may_mean)
 {
 	must_have(enters("storage state", HV_BAD_INPUT)->err, "try: hvcluster storage list\n");
-	must_have(enters("backup job list", HV_USAGE)->err, "try: hvcluster backups job list\n");
+	must_have(enters("backup restore web1", HV_USAGE)->err,
+		  "no command 'backup restore'\n  try: hvcluster vm restore web1\n");
 	must_have(enters("settings survive", HV_OK)->out, "survive");
 	must_have(enters("settings", HV_OK)->out, "\nFencing\n");
 	must_have(enters("template list", HV_OK)->out, "No templates");
@@ -346,6 +633,8 @@ Test(cli_verbs, a_synonym_is_the_command_also_for_help_and_completion)
 	must_have(enters("__complete vm shutdown w", HV_OK)->out, "web1\n");
 	must_lack(enters("__complete vm s", HV_OK)->out, "shutdown");
 	must_have(enters("vm set web1 ip=dhcp", HV_NOT_FOUND)->err, "no settings for cloud-init");
+	enters("vm set web1 --priority 7", HV_OK);
+	cr_assert_eq(cluster_vm_by_name(served->c, "web1")->priority, 7);
 	enters("vm shutdown web1", HV_OK);
 	cr_assert_eq(last_command->body_case, HV__COMMAND__BODY_VM_STOP);
 	cr_assert_not(last_command->vm_stop->force);

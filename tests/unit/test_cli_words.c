@@ -44,8 +44,10 @@ Test(cli_words, an_unknown_command_says_which_was_probably_meant)
 		"try: hvcluster help\n");
 	refused("hvcluster vm frobnicate", 2, "there is no command 'vm frobnicate'",
 		"try: hvcluster help vm\n");
+	refused("hvcluster user frobnicate", 2, "there is no command 'user frobnicate'",
+		"try: hvcluster help access user\n");
 	refused("hvcluster nod list", 2, "there is no command 'nod'", "try: hvcluster host list\n");
-	refused("hvcluster migrate web1 host2", 2, "there is no command 'migrate'",
+	refused("hvcluster relocate web1 host2", 2, "there is no command 'relocate'",
 		"try: hvcluster vm migrate web1 host2\n");
 }
 
@@ -66,13 +68,13 @@ Test(cli_words, an_obvious_counterpart_is_offered)
 {
 	static const char *const pairs[][2] = {
 	    {"vm snapshot web1 good", "vm snapshot create web1 good"},
-	    {"vm snapshots web1", "vm snapshot list web1"},
+	    {"vm checkpoints web1", "vm snapshot list web1"},
 	    {"snap list web1", "vm snapshot list web1"},
 	    {"vm snapshot destroy web1 old", "vm snapshot remove web1 old"},
 	    {"vm config web1", "vm show web1"},
 	    {"pveversion", "--version"},
-	    {"operations", "op list"},
-	    {"stop web1", "vm stop web1"},
+	    {"constraints", "rule list"},
+	    {"halt web1", "vm stop web1"},
 	    {"tpo", "top"},
 	};
 
@@ -87,8 +89,8 @@ Test(cli_words, an_obvious_counterpart_is_offered)
 Test(cli_words, a_guess_is_translated_or_gets_the_synopsis)
 {
 	static const char *const pairs[][2] = {
-	    {"node list --format json", "host list --json\n"},
-	    {"vm list --all", "vm list  # not needed here: --all\n"},
+	    {"node list -f json", "host list --json\n"},
+	    {"vm list --full", "vm list  # not needed here: --full\n"},
 	    {"vm migrate a --target h --online 1", "vm migrate a h  # not needed here: --online\n"},
 	    {"vm migrate a h --online 0", "vm migrate VM [HOST] [--json]"},
 	    {"vm set a --memory 4096 --cores 2", "vm set a memory=4096M vcpus=2\n"},
@@ -112,6 +114,10 @@ Test(cli_words, a_guess_is_translated_or_gets_the_synopsis)
 	    {"backup a --storage s", "vm backup a --target s\n"},
 	    {"vm backup --keep 3 --dry-run", "backups job set JOB --keep-last N  # for --keep"},
 	    {"expected 1", "quorum force"},
+	    {"firewall rule add a --proto tcp --port 22", "firewall add NAME --vm VM --allow"},
+	    {"add firewall rule a", "firewall add NAME --vm VM --allow"},
+	    {"token create alice", "access token add NAME"},
+	    {"vm set a --pci 01:00.0", "device add NAME HOST=UNITS"},
 	    {"vm create g1 --memory 64 --cores 1",
 	     "vm create g1 --memory 64M --vcpus 1  # check the unit of memory\n"},
 	    {"vm create a --ram 4 --disk 40",
@@ -131,7 +137,7 @@ Test(cli_words, a_guess_is_translated_or_gets_the_synopsis)
 
 		refused(line, 2, "", next);
 	}
-	refused("hvcluster backup create a --full", 2, "another command", "vm backup a --full\n");
+	refused("hvcluster backup now a --full", 2, "another command", "vm backup a --full\n");
 	refused("hvcluster export web1 /srv/a.tar", 2, "",
 		"try: hvcluster vm export web1 /srv/a.tar\n");
 	refused("hvcluster export vm web1", 2, "", "try: hvcluster export vms web1\n");
