@@ -6,6 +6,7 @@
 #include "api/daemon/log.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/utf8.h"
 #include "proto/api.h"
 #include "proto/api.pb-c.h"
 
@@ -220,6 +221,8 @@ static bool begin_answer(struct connection *c, const Hv__ApiPiece *head)
 	if (length == LENGTH_UNKNOWN)
 		buffer_printf(&lines, "X-Accel-Buffering: no\r\n");
 	note_login(c, head->status);
+	if (*head->log_line)
+		log_limited("%s (client %s)", utf8_clean(head->log_line), c->address);
 	answer_begin(c, head->status, length, lines.data);
 	return true;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "api/login/directory.h"
 
+#include "api/login/ad_account.h"
 #include "api/login/claims.h"
 #include "api/login/form.h"
 #include "api/login/ldap_link.h"
@@ -12,6 +13,7 @@
 
 #include <strings.h>
 
+#define DOWN_TEXT "the directory cannot be asked: %s"
 #define DOWN_HINT "later, or log in as a user of the cluster or with an access token"
 #define NESTING_MAX 8
 #define MEMBERS_A_SEARCH 50
@@ -19,6 +21,8 @@
 
 struct search {
 	const Hv__LoginDirectory *d;
+	const char *url;
+	bool is_lookup; /* an administrator asks, without the user's password */
 	struct ldap_link link;
 	char **dns; /* the user's, then those of the groups that were found */
 	size_t n_dns;
@@ -64,6 +68,29 @@ static bool explain(struct search *s, const char *what, const char *name)
 
 	s->link.why = hv_xasprintf("%s (%s %.100s)", why, what, name);
 	return false;
+}
+
+/* Adds the link's failure with all that is known of it, for administrators. */
+static void add_fault(struct buffer *faults, const struct search *s)
+{
+	const char *cause = ad_cause_text(s->link.ad_cause);
+
+	buffer_join(faults, "; ", "%s %s", s->url, s->link.why);
+	if (s->link.tls_reason)
+		buffer_printf(faults, " (TLS: %s)", s->link.tls_reason);
+	if (cause)
+		buffer_printf(faults, " (%x: %s)", s->link.ad_cause, cause);
+}
+
+_printf_(2, 3) static void set_reason(Hv__LoginResult *result, const char *fmt, ...)
+{
+	_cleanup_free_ char *text = NULL;
+	va_list ap;
+
+	va_start(ap, fmt);
+	text = hv_xvasprintf(fmt, ap);
+	va_end(ap);
+	message_set(&result->reason, utf8_clean(text));
 }
 
 /* ---- filters and entries */
@@ -125,13 +152,19 @@ static bool bind_account(struct search *s)
 		       *s->d->bind_dn ? "the account of --bind-dn" : "an anonymous client");
 }
 
+static void begin_user_filter(struct buffer *filter, const struct search *s)
+{
+	buffer_printf(filter, "(&%s%s", s->d->user_filter,
+		      is_ad(s) ? "(objectClass=user)(!(objectClass=computer))" : "");
+}
+
 static char *user_filter(const struct search *s, const char *typed)
 {
 	const char *after_domain = is_ad(s) ? strchr(typed, '\\') : NULL; /* EXAMPLE\alice */
 	struct buffer filter = {0};
 
-	buffer_printf(&filter, "(&%s%s(|", s->d->user_filter,
-		      is_ad(s) ? "(objectClass=user)(!(objectClass=computer))" : "");
+	begin_user_filter(&filter, s);
+	buffer_printf(&filter, "(|");
 	add_equal(&filter, user_attribute(s),
 		  after_domain && after_domain[1] ? after_domain + 1 : typed);
 	if (is_ad(s) && strchr(typed, '@'))
@@ -140,11 +173,25 @@ static char *user_filter(const struct search *s, const char *typed)
 	return buffer_take(&filter);
 }
 
-/* Only an administrator's look-up learns why there is no such user. */
-static bool find_user(struct search *s, const char *typed, bool tells_why)
+static bool is_in_domain(const struct search *s, LDAPMessage *entry, const char *wanted)
+{
+	char *dn = ldap_get_dn(s->link.ld, entry), *domain = NULL;
+	bool is_in =
+	    dn && ldap_dn2domain(dn, &domain) == 0 && domain && strcasecmp(domain, wanted) == 0;
+
+	ldap_memfree(dn);
+	ldap_memfree(domain);
+	return is_in;
+}
+
+/*
+ * Counts the matches up to 2, and takes the user if there is one. `domain` NULL: of any domain.
+ * A namesake in another domain counts as a match, because the two would share their grants.
+ */
+static bool search_users(struct search *s, const char *filter, const char *typed,
+			 const char *domain, size_t *ret_count)
 {
 	_cleanup_(answer_freep) LDAPMessage *answer = NULL;
-	_cleanup_free_ char *filter = user_filter(s, typed);
 	int rc = link_search(&s->link, s->d->base_dn, LDAP_SCOPE_SUBTREE, filter,
 			     ATTRIBUTES(user_attribute(s)), 2, &answer);
 	LDAPMessage *entry;
@@ -152,34 +199,70 @@ static bool find_user(struct search *s, const char *typed, bool tells_why)
 	if (rc != LDAP_SUCCESS && rc != LDAP_SIZELIMIT_EXCEEDED)
 		return explain(s, "below", s->d->base_dn);
 	entry = ldap_first_entry(s->link.ld, answer);
-	if (entry && rc == LDAP_SUCCESS && !ldap_next_entry(s->link.ld, entry) && add_dn(s, entry))
+	if (rc != LDAP_SUCCESS || (entry && ldap_next_entry(s->link.ld, entry)))
+		*ret_count = 2;
+	else
+		*ret_count = entry && (!domain || is_in_domain(s, entry, domain));
+	if (*ret_count == 1 && add_dn(s, entry))
 		s->name = name_in(s, entry, user_attribute(s), typed);
+	return true;
+}
+
+/* A controller takes sAMAccountName@domain too, unless that is another's userPrincipalName. */
+static bool search_implicit_name(struct search *s, const char *typed, size_t *ret_count)
+{
+	const char *at = strrchr(typed, '@');
+	_cleanup_free_ char *account = NULL;
+	_cleanup_buffer_ struct buffer filter = {0};
+
+	if (!is_ad(s) || !at || at == typed)
+		return true;
+	account = hv_xstrndup(typed, (size_t)(at - typed));
+	begin_user_filter(&filter, s);
+	add_equal(&filter, "sAMAccountName", account);
+	buffer_printf(&filter, ")");
+	return search_users(s, filter.data, account, at + 1, ret_count);
+}
+
+/* The log does not get the typed name, which may be a password in the wrong field. */
+static bool find_user(struct search *s, const char *typed)
+{
+	_cleanup_free_ char *filter = user_filter(s, typed);
+	const char *found;
+	size_t count = 0;
+
+	if (!search_users(s, filter, typed, NULL, &count) ||
+	    (!count && !search_implicit_name(s, typed, &count)))
+		return false;
 	if (s->name)
 		return true;
-	if (!tells_why)
-		return login_refuse_password(s->result);
-	return login_refuse(s->result, HV_NOT_FOUND, "hvcluster access directory show",
-			    "%s below %.100s matches %.200s",
-			    !entry     ? "no entry"
-			    : s->n_dns ? "only an entry without a readable name"
-				       : "more than one entry",
-			    s->d->base_dn, filter);
+	found = !count	     ? "no entry"
+		: count == 1 ? "only an entry without a readable name"
+			     : "more than one entry";
+	if (s->is_lookup)
+		return login_refuse(s->result, HV_NOT_FOUND, "hvcluster access directory show",
+				    "%s below %.100s matches %.200s", found, s->d->base_dn, filter);
+	set_reason(s->result, "%s has %s for the typed name", s->url, found);
+	return login_refuse_password(s->result);
 }
 
 static bool check_password(struct search *s, const char *password)
 {
+	_cleanup_buffer_ struct buffer fault = {0};
 	int rc = link_bind(&s->link, s->dns[0], password);
 
 	if (rc == LDAP_SUCCESS)
 		return bind_account(s);
+	if (rc == LDAP_BUSY || rc == LDAP_UNAVAILABLE || (rc < 0 && rc != LDAP_TIMEOUT))
+		return false;
+	add_fault(&fault, s);
+	set_reason(s->result, "ldap-user:%s cannot log in: %s", s->name, fault.data);
 	/* A server may delay its answer to a wrong password, which the brake must count. */
 	if (rc == LDAP_TIMEOUT)
 		return login_refuse(s->result, HV_BAD_TOKEN, LOGIN_AGAIN_HINT,
 				    "the directory has not confirmed the password in time");
-	if (rc < 0 || rc == LDAP_BUSY || rc == LDAP_UNAVAILABLE)
-		return false;
 	/* Active Directory gives these two causes only for the right password. */
-	if (strstr(s->link.why, "data 532,") || strstr(s->link.why, "data 773,"))
+	if (s->link.ad_cause == AD_PASSWORD_EXPIRED || s->link.ad_cause == AD_PASSWORD_MUST_CHANGE)
 		return login_refuse(s->result, HV_BAD_TOKEN, "change it there",
 				    "the password has expired in the directory");
 	return login_refuse_password(s->result);
@@ -207,11 +290,15 @@ static bool read_token(struct search *s)
 {
 	_cleanup_(answer_freep) LDAPMessage *answer = NULL;
 	int rc = link_search(&s->link, s->dns[0], LDAP_SCOPE_BASE, "(objectClass=*)",
-			     ATTRIBUTES("tokenGroups"), 1, &answer);
+			     s->is_lookup ? ATTRIBUTES(AD_ACCOUNT_ATTRIBUTES)
+					  : ATTRIBUTES("tokenGroups"),
+			     1, &answer);
 	LDAPMessage *entry = rc == LDAP_SUCCESS ? ldap_first_entry(s->link.ld, answer) : NULL;
 
 	if (entry)
 		s->token = ldap_get_values_len(s->link.ld, entry, "tokenGroups");
+	if (entry && s->is_lookup && !s->result->n_account_states)
+		ad_add_account_states(s->link.ld, entry, s->result);
 	return rc >= 0 || explain(s, "for the groups of", s->dns[0]);
 }
 
@@ -308,12 +395,13 @@ void directory_check(const Hv__LoginDirectory *d, Hv__LoginResult *result)
 	size_t failed = 0;
 
 	for (size_t i = 0; i < d->n_urls; i++) {
-		_cleanup_(search_done) struct search s = {.d = d, .result = result};
+		_cleanup_(search_done) struct search s = {
+		    .d = d, .url = d->urls[i], .result = result};
 
-		if (link_open(&s.link, d->urls[i], d->ca) && bind_account(&s) &&
+		if (link_open(&s.link, s.url, d->ca) && bind_account(&s) &&
 		    has_entry(&s, d->base_dn) && has_entry(&s, group_base(&s)) && takes_filter(&s))
 			continue;
-		buffer_join(&faults, "; ", "%s %s", d->urls[i], s.link.why);
+		add_fault(&faults, &s);
 		failed++;
 	}
 	if (failed && failed == d->n_urls)
@@ -326,21 +414,26 @@ void directory_check(const Hv__LoginDirectory *d, Hv__LoginResult *result)
 void directory_ask(const Hv__LoginDirectory *d, const char *user, const char *password,
 		   Hv__LoginResult *result)
 {
-	_cleanup_buffer_ struct buffer faults = {0};
+	_cleanup_buffer_ struct buffer faults = {0}, for_strangers = {0};
 
-	for (size_t i = 0; i < d->n_urls && result->rc == HV_OK; i++) {
-		_cleanup_(search_done) struct search s = {.d = d, .result = result};
+	for (size_t i = 0; i < d->n_urls; i++) {
+		_cleanup_(search_done) struct search s = {
+		    .d = d, .url = d->urls[i], .is_lookup = !password, .result = result};
 
-		if (link_open(&s.link, d->urls[i], d->ca) && bind_account(&s) &&
-		    find_user(&s, user, !password) && (!password || check_password(&s, password)) &&
-		    add_groups(&s)) {
+		if (link_open(&s.link, s.url, d->ca) && bind_account(&s) && find_user(&s, user) &&
+		    (!password || check_password(&s, password)) && add_groups(&s)) {
 			message_set(&result->user, s.name);
 			return;
 		}
 		texts_set(&result->groups, &result->n_groups, NULL, 0);
-		buffer_join(&faults, "; ", "%s %s", d->urls[i], s.link.why ? s.link.why : "");
+		if (result->rc != HV_OK)
+			return;
+		add_fault(&faults, &s);
+		buffer_join(&for_strangers, "; ", "%s %s", s.url, s.link.why);
 	}
-	if (result->rc == HV_OK)
-		login_refuse(result, HV_TRY_AGAIN, DOWN_HINT, "the directory cannot be asked: %s",
-			     faults.len ? faults.data : "");
+	set_reason(result, DOWN_TEXT, faults.len ? faults.data : "");
+	login_refuse(result, HV_TRY_AGAIN, DOWN_HINT, DOWN_TEXT,
+		     !faults.len ? ""
+		     : password	 ? for_strangers.data
+				 : faults.data);
 }

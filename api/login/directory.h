@@ -14,7 +14,8 @@
 void directory_check(const Hv__LoginDirectory *d, Hv__LoginResult *result);
 /*
  * Sets the result's user and groups, as the first server that works spells them. `password` NULL:
- * an administrator looks the user up.
+ * an administrator looks the user up, and also gets account_states. Otherwise the text of a refusal
+ * is for a stranger, and the result's reason has what only administrators may know.
  */
 void directory_ask(const Hv__LoginDirectory *d, const char *user, const char *password,
 		   Hv__LoginResult *result);

@@ -1,15 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "api/login/ldap_link.h"
 
+#include "api/login/ad_account.h"
 #include "base/file.h"
 #include "base/text.h"
 
+#include <dlfcn.h>
+#include <gnutls/gnutls.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 
 #define HOST_CAS "/etc/ssl/certs/ca-certificates.crt"
 #define MESSAGE_MAX (1 << 20)
+#define TLS_REASON_MAX 200
+#define OPENSSL_PARTIAL_CHAIN 0x80000 /* X509_V_FLAG_PARTIAL_CHAIN */
+#define DEBUG_TRACE 1		      /* libldap's level, as in `ldapsearch -d` */
 #define SILENT "does not answer in time"
 
 static bool fail(struct ldap_link *l, const char *why)
@@ -25,6 +31,7 @@ static int note(struct ldap_link *l, const char *what, int rc)
 	if (rc == LDAP_SUCCESS)
 		return rc;
 	ldap_get_option(l->ld, LDAP_OPT_DIAGNOSTIC_MESSAGE, &detail);
+	l->ad_cause = rc == LDAP_INVALID_CREDENTIALS && detail ? ad_cause_in(detail) : 0;
 	free(l->why);
 	l->why = rc == LDAP_TIMEOUT ? hv_xstrdup(SILENT)
 		 : rc == LDAP_SERVER_DOWN
@@ -54,12 +61,33 @@ static bool set_options(LDAP *ld)
 	       set_number(ld, LDAP_OPT_X_TLS_PROTOCOL_MIN, LDAP_OPT_X_TLS_PROTOCOL_TLS1_2);
 }
 
+/*
+ * libldap uses GnuTLS on Debian 12, which trusts each certificate in the file. On Debian 13 it uses
+ * OpenSSL, which does so only with a flag that libldap has no option for. The functions are looked
+ * up, because they must be those of the library that libldap has loaded.
+ */
+static int allow_partial_chain(LDAP *ld, void *session, void *context, void *user)
+{
+	void *(*parameters_of)(void *) = dlsym(RTLD_DEFAULT, "SSL_get0_param");
+	int (*set_flags)(void *, unsigned long) =
+	    dlsym(RTLD_DEFAULT, "X509_VERIFY_PARAM_set_flags");
+	char *library = NULL;
+
+	ldap_get_option(ld, LDAP_OPT_X_TLS_PACKAGE, &library);
+	if (library && strcmp(library, "OpenSSL") == 0 && parameters_of && set_flags)
+		set_flags(parameters_of(session), OPENSSL_PARTIAL_CHAIN);
+	ldap_memfree(library);
+	return 0;
+}
+
 static bool trust(LDAP *ld, const char *ca)
 {
 	_cleanup_close_ int file = file_in_memory("ca", ca, strlen(ca));
 	_cleanup_free_ char *path = hv_xasprintf("/proc/self/fd/%d", file);
 
 	return ldap_set_option(ld, LDAP_OPT_X_TLS_CACERTFILE, *ca ? path : HOST_CAS) ==
+		   LDAP_OPT_SUCCESS &&
+	       ldap_set_option(ld, LDAP_OPT_X_TLS_CONNECT_CB, allow_partial_chain) ==
 		   LDAP_OPT_SUCCESS &&
 	       set_number(ld, LDAP_OPT_X_TLS_NEWCTX, 0);
 }
@@ -118,10 +146,56 @@ static int shake_hands(LDAP *ld, bool at_once)
 	return was_cut ? LDAP_TIMEOUT : rc;
 }
 
+/* libldap gives GnuTLS's verdict on a certificate only as a number. */
+static char *tls_reason_of(const char *line)
+{
+	const char *status = text_after(line, "peer cert untrusted or revoked (");
+	gnutls_datum_t words = {0};
+	char *reason;
+	size_t len;
+
+	if (status && gnutls_certificate_verification_status_print(
+			  (unsigned)strtoul(status, NULL, 16), GNUTLS_CRT_X509, &words, 0) == 0)
+		line = (const char *)words.data;
+	for (len = strnlen(line, TLS_REASON_MAX); len && strchr(". \n", line[len - 1]);)
+		len--;
+	reason = hv_xstrndup(line, len);
+	gnutls_free(words.data);
+	return reason;
+}
+
+static struct ldap_link *traced_link;
+
+static void keep_tls_reason(const char *line)
+{
+	const char *rest = text_after(line, "TLS: can't connect: ");
+	_cleanup_free_ char *reason = NULL;
+
+	if (!rest)
+		rest = text_after(line, "TLS: ");
+	if (!rest || !traced_link || traced_link->tls_reason)
+		return;
+	reason = tls_reason_of(rest);
+	text_set_optional(&traced_link->tls_reason, reason);
+}
+
+/* With GnuTLS, libldap's message is "(unknown error code)", and only its trace has the reason. */
+static void trace(struct ldap_link *l)
+{
+	traced_link = l;
+	ber_set_option(NULL, LBER_OPT_LOG_PRINT_FN, keep_tls_reason);
+	set_number(NULL, LDAP_OPT_DEBUG_LEVEL, l ? DEBUG_TRACE : 0);
+}
+
 static bool start_tls(struct ldap_link *l, bool at_once)
 {
-	int rc = shake_hands(l->ld, at_once);
+	int rc;
 
+	trace(l);
+	rc = shake_hands(l->ld, at_once);
+	trace(NULL);
+	if (rc >= 0 || rc == LDAP_TIMEOUT)
+		text_set_optional(&l->tls_reason, "");
 	if (rc == LDAP_SUCCESS)
 		return true;
 	if (rc == LDAP_TIMEOUT)
@@ -153,6 +227,7 @@ void link_done(struct ldap_link *l)
 	if (l->ld)
 		ldap_unbind_ext_s(l->ld, NULL, NULL);
 	free(l->why);
+	free(l->tls_reason);
 	*l = (struct ldap_link){0};
 }
 

@@ -11,10 +11,16 @@
 
 struct ldap_link {
 	LDAP *ld;
-	char *why; /* after a failure: what follows the server's URL in a sentence */
+	/* After a failure: */
+	char *why;	   /* what follows the server's URL in a sentence */
+	char *tls_reason;  /* the TLS library's words, which strangers do not get; may be NULL */
+	unsigned ad_cause; /* Active Directory's code for a refused bind (ad_account.h); 0: none */
 };
 
-/* Checks the certificate against `ca` (PEM; "": the host's CAs), and its name against the URL. */
+/*
+ * Checks the certificate against `ca` (PEM; "": the host's CAs), and its name against the URL. Each
+ * certificate in `ca` is trusted, also one that is no root.
+ */
 bool link_open(struct ldap_link *l, const char *url, const char *ca);
 void link_done(struct ldap_link *l);
 /* These return LDAP's result code. A bind without a password is refused: it would be anonymous. */

@@ -171,6 +171,13 @@ void call_add_header(struct call *call, const char *name, const char *fmt, ...)
 	MESSAGE_APPEND(call->head, headers, pair);
 }
 
+void call_add_log_line(struct call *call, const char *line)
+{
+	if (!call->head)
+		call->head = MESSAGE_NEW(api_piece);
+	message_set(&call->head->log_line, line);
+}
+
 bool call_begin(struct call *call, unsigned status, const char *type)
 {
 	if (type)

@@ -43,6 +43,8 @@ struct json_t *call_query(struct call *call);
 
 /* ---- the answer */
 void call_add_header(struct call *call, const char *name, const char *fmt, ...) _printf_(3, 4);
+/* Has hvcluster-api log this line when the answer begins. The client does not get it. */
+void call_add_log_line(struct call *call, const char *line);
 /* Begins an answer of unknown length, for pieces.h. `type` may be NULL. */
 bool call_begin(struct call *call, unsigned status, const char *type);
 /* A successful GET gets an ETag that begins with `version` ("": none), and may become 304. */

@@ -21,6 +21,8 @@ static bool has_passed(struct call *call, const Hv__LoginResult *result)
 {
 	enum hv_rc rc = (enum hv_rc)result->rc;
 
+	if (*result->reason)
+		call_add_log_line(call, result->reason);
 	if (rc != HV_OK)
 		call_refuse(call, 0,
 			    rc == HV_BAD_TOKEN || rc == HV_BAD_INPUT || rc == HV_REFUSED

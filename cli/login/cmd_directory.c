@@ -93,7 +93,7 @@ static void show_found(struct cli *cli, const Hv__ControlResponse *now,
 		       const Hv__LoginResult *found)
 {
 	_cleanup_free_ char *user = login_user_who(SOURCE_LDAP, found->user);
-	json_auto_t *groups = json_array();
+	json_auto_t *groups = json_array(), *states = json_array();
 
 	if (!cli->options.json)
 		out_printf(&cli->out, BOLD, "%s\n", user);
@@ -104,8 +104,14 @@ static void show_found(struct cli *cli, const Hv__ControlResponse *now,
 		if (!cli->options.json)
 			out_printf(&cli->out, PLAIN, "%s\n", group);
 	}
+	for (size_t i = 0; i < found->n_account_states; i++) {
+		json_array_append_new(states, json_text(found->account_states[i]->name));
+		cli_notice(cli, NOTICE_NO_LOGIN, "%s", found->account_states[i]->value);
+	}
 	if (cli->options.json)
-		json_show(cli, now, json_pack("{so sO}", "user", json_text(user), "groups", groups),
+		json_show(cli, now,
+			  json_pack("{so sO sO}", "user", json_text(user), "groups", groups,
+				    "account_states", states),
 			  false);
 }
 

@@ -68,10 +68,11 @@ function lookUp() {
         label: "Look up",
         body: () => textField("name", "User name", { required: true }),
         async submit({ name }) {
-            /** @type {{user: string, groups: string[]}} */
-            const { user, groups } = await run({ verb: "access directory lookup", args: [name.trim()] }, true);
+            /** @type {{user: string, groups: string[], notices?: {text: string}[]}} */
+            const { user, groups, notices = [] } = await run({ verb: "access directory lookup", args: [name.trim()] }, true);
             const rows = groups.length ? groups.map((group) => h("div", {}, group)) : "none";
-            openDialog({ title: "Found in the directory", body: () => facts([["User", user], ["Groups", rows]]) });
+            const warnings = notices.length ? notices.map(({ text }) => h("div", {}, text)) : "";
+            openDialog({ title: "Found in the directory", body: () => facts([["User", user], ["Warnings", warnings], ["Groups", rows]]) });
         },
     });
 }

@@ -63,6 +63,9 @@ ENTRIES = "".join((
     f"dn: {BASE}\nobjectClass: domain\n\n",
     entry("cn=reader", "person", "sn: x", f"userPassword: {READER_PASSWORD}"),
     person("Alice (IT)", "alice", "objectClass: user", "sAMAccountName: a.it", "userPrincipalName: alice@example.org"),
+    # Namesakes in two domains, as a global catalog has them. Neither owns alice@example.org.
+    person("Alice 2", "alice2", "objectClass: user", "sAMAccountName: alice"), entry("dc=child", "domain"),
+    entry("cn=Alice 3,dc=child", "person", "sn: x", f"userPassword: {PASSWORD}", "objectClass: user", "sAMAccountName: alice"),
     person("Star", "st*r)"), person("Bob", "bob"), person("Twin 1", "twin"), person("Twin 2", "twin"),
     entry("cn=Büro Süd", "groupOfNames", f"member: cn=Alice (IT),{BASE}", f"member: cn=staff,{BASE}", "sAMAccountName: south"),
     entry("cn=staff", "groupOfNames", f"member: cn=Büro Süd,{BASE}", "sAMAccountName: all-staff"),

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Logins by password: users of the cluster with codes from oathtool, and users of a real slapd."""
+"""Logins by password: users of the cluster with codes from oathtool, and users of a real slapd and of Samba's domain."""
 
+import re
 import signal
 import subprocess
 import time
@@ -12,6 +13,7 @@ from api import Api
 from browser import Browser
 from cockpit_steps import choose, press, submit
 from directory_server import BASE, PASSWORD, READER, READER_PASSWORD, Directory
+from domain_controller import PASSWORD as DOMAIN_PASSWORD, Domain
 from labkit import TOP
 from login_provider import cookies_of
 from test_api_page import judge_looks
@@ -149,6 +151,7 @@ def test_users_and_groups_of_a_directory(lab, cluster):
         assert client_of(api, ldap("st*r)")).get("/v1/users").status == 200
         for wrong in ("alice", ""), ("alice", "x"), ("al*",), ("*",), ("alice)(uid=*",), ("\\61lice",), ("twin",), ("nobody",):
             assert refusal(ldap(*wrong)) == WRONG
+        assert refusal(ldap("a.it@example.org")) == WRONG, "only a domain has such names"
         assert "more than one entry" in cluster.run("access", "directory", "lookup", "twin", check=False).stderr
         assert "no login" in cluster.run("access", "login", "remove", "local:alice", check=False).stderr
         assert not cluster.json("access", "directory", "set", "--title", "LDAP")["changed"] and alice.get("/v1/vms").status == 200
@@ -156,8 +159,9 @@ def test_users_and_groups_of_a_directory(lab, cluster):
         cluster.run("access", "directory", "set", "--user-filter", "(!(uid=alice))")
         assert alice.get("/v1/vms").status == 401 and refusal(ldap("alice")) == WRONG
         assert "are kept" in cluster.run("access", "directory", "set", "--kind", "ad", "--user-filter", "none").stderr
-        for name in "A.IT", "EXAMPLE\\a.it", "alice@example.org":
+        for name in "A.IT", "EXAMPLE\\a.it", "alice@example.org", "a.it@example.org":
             assert "ldap-user:a.it, ldap-group:south, ldap-group:all-staff" in refusal(ldap(name), 403)
+        assert refusal(ldap("alice@child.example.org")) == WRONG, "two domains have an alice"
 
 
 @pytest.mark.hosts(1)
@@ -182,7 +186,8 @@ def test_a_bad_directory_gives_the_cause(lab, cluster):
     cluster.run("access", "grant", "add", "ldap-user:alice", "viewer", "--cluster")
     with Directory(api, certified="DNS:other.example") as directory:
         for url in directory.url, directory.starttls_url:
-            assert "another name" in directory.set(url, check=False).stderr
+            said = directory.set(url, check=False).stderr
+            assert "another name" in said and "does not match subjectAltName" in said
     with Directory(api) as directory:
         closed = f"ldaps://{directory.address}:1637"
         for changed, cause in (({"ca_file": "none"}, "not trusted"), ({"ca_file": "/srv/vms/api-ca.pem"}, "not trusted"),
@@ -198,6 +203,76 @@ def test_a_bad_directory_gives_the_cause(lab, cluster):
     for _ in range(7):
         assert f"{directory.url} refuses the connection" in refusal(send(api, "alice", PASSWORD, source="ldap"), 503)
     assert send(api, "root", password).status == 200
+    with Directory(api):  # with a new certificate
+        assert "(TLS: " in cluster.run("access", "directory", "lookup", "alice", check=False).stderr
+        assert refusal(send(api, "alice", PASSWORD, source="ldap"), 503).endswith("an own CA needs --ca-file")
+        assert "an own CA needs --ca-file (TLS: " in lab.run("logs", "host1", "clusterd")
+
+
+def check_trust(domain):
+    domain.certify("other")
+    for url in "ldap://127.0.0.1", "ldaps://127.0.0.1":
+        said = domain.set("other", url=url, check=False).stderr
+        assert "issuer is unknown" in said or "unable to get local issuer" in said, "GnuTLS's words, or OpenSSL's"
+        domain.set("root", url=url)
+        domain.set("issuing", url=url)
+
+
+def check_names(api, domain):
+    def user_of(typed):
+        answer = send(api, typed, DOMAIN_PASSWORD, source="ldap")
+        return answer.json()["user"] if answer.status == 200 else refusal(answer)
+
+    domain.change("alice", "userPrincipalName", "a.smith@mail.example")
+    for typed in "alice", "EXAMPLE\\alice", "a.smith@mail.example", "ALICE@Example.org":
+        assert user_of(typed) == "alice"
+    assert [user_of(typed) for typed in ("alice@mail.example", "alice@org", "alice@", "@example.org", "al*@example.org")] == [WRONG] * 5
+    assert api.cluster.json("access", "directory", "lookup", "administrator@example.org")["user"] == "ldap-user:Administrator"
+
+
+def check_refusals(api, domain):
+    cluster, wrong = api.cluster, send(api, "alice", "a guess", source="ldap")
+    states = "protected", "disabled", "expired", "locked", "password-expired", "smart-card", "workstations"
+    for user in states:
+        domain.db.newuser(user, DOMAIN_PASSWORD)
+    domain.db.add_remove_group_members("Protected Users", ["protected"])
+    domain.db.setexpiry("(sAMAccountName=alice)", 86400)
+    for user, attribute, value in (("disabled", "userAccountControl", 0x202), ("expired", "accountExpires", 130 * 10**15),
+                                   ("locked", "lockoutTime", (int(time.time()) + 11644473600) * 10**7),
+                                   ("password-expired", "pwdLastSet", 0), ("smart-card", "userAccountControl", 0x40200),
+                                   ("workstations", "userWorkstations", "desk1")):
+        domain.change(user, attribute, value)
+    for user in states:
+        assert cluster.json("access", "directory", "lookup", user)["account_states"] == [user]
+    assert cluster.json("access", "directory", "lookup", "alice")["account_states"] == []
+    assert "Protected Users" in cluster.run("access", "directory", "lookup", "protected").stderr
+    assert "533: the account is disabled" in domain.set(account="disabled", check=False).stderr
+
+    for user, cause in ("protected", "52f: an account restriction"), ("disabled", "533: "), ("expired", "701: "), ("locked", "775: "):
+        answer = send(api, user, DOMAIN_PASSWORD, source="ldap")
+        assert (answer.status, answer.body) == (401, wrong.body)
+        assert re.search(f"ldap-user:{user} cannot log in: .*{cause}", cluster.lab.run("logs", "host1", "clusterd"))
+    assert "has expired" in refusal(send(api, "password-expired", DOMAIN_PASSWORD, source="ldap"))
+    assert send(api, "typed here by mistake", "a guess", source="ldap").body == wrong.body
+    log = cluster.lab.run("logs", "host1", "clusterd")
+    assert "no entry for the typed name" in log and "by mistake" not in log and "a guess" not in log
+
+
+@pytest.mark.hosts(1)
+def test_a_domain_of_samba(lab, cluster):
+    api = Api(cluster)
+    cluster.run("access", "grant", "add", "ldap-group:admins", "administrator", "--cluster")
+    with Domain(cluster) as domain:
+        for user in "alice", "bob":
+            domain.db.newuser(user, DOMAIN_PASSWORD)
+        for group, kind, members in ("news", 0x8, ["bob"]), ("team", -0x7ffffffe, ["alice"]), ("admins", -0x7ffffffc, ["news", "team"]):
+            domain.db.newgroup(group, grouptype=kind)
+            domain.db.add_remove_group_members(group, members)
+        check_trust(domain)
+        assert set(cluster.json("access", "directory", "lookup", "alice")["groups"]) == {"ldap-group:team", "ldap-group:admins"}
+        assert cluster.json("access", "directory", "lookup", "bob")["groups"] == []
+        check_refusals(api, domain)
+        check_names(api, domain)
 
 
 def log_in(page, user, password, source=None):

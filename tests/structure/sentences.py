@@ -29,7 +29,7 @@ ADAPTERS = {
     "ip and nft": "hypervisor/network/vlan_bridge.c hypervisor/firewall/keeper/tables.c",
     "/proc/cpuinfo": "hypervisor/compat/host_cpu.c setup/check/probe_system.c",
     "other hypervisors' files": "hypervisor/vm_files/foreign_vm.c",
-    "LDAP and OpenID Connect": "api/login/directory.c api/login/flow.c",
+    "LDAP and OpenID Connect": "api/login/ldap_link.c api/login/flow.c",
     "jansson": "api/worker/call.c",
 }
 # Marks of ours that read like sentences, but are part of a format, and never change.
