@@ -49,7 +49,7 @@
 	X(NOT_COMPUTED, "not-computed", note, "some of the command's effects are not known") \
 	X(VM_OBSTACLE, "vm-obstacle", warning, "a host may be unable to run the VM as it is defined") \
 	X(VM_LEFT_OUT, "vm-left-out", warning, "a selected VM is left out") \
-	X(NO_LOGIN, "no-login", warning, "nobody may be able to log in to the guest") \
+	X(NO_LOGIN, "no-login", warning, "a login may be impossible: in a guest, or for a user of the directory") \
 	X(SECURE_BOOT, "secure-boot", warning, "certificates for Secure Boot are missing, or a guest may ask for its recovery key") \
 	X(CLOUD_INIT, "cloud-init", warning, "cloud-init may ignore or miss a setting") \
 	X(DROPPED, "dropped", warning, "a setting, tag or note of an imported or restored VM is dropped") \
