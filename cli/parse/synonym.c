@@ -32,7 +32,7 @@ static size_t match(const char *typed, const char *const *words, size_t n)
 	return len;
 }
 
-/* What the longest match means, or NULL. */
+/* Returns the meaning of the table's longest match, or NULL. */
 static const char *look_up(const struct counterpart *table, const char *const *words, size_t n,
 			   size_t *ret_used)
 {

@@ -7,9 +7,9 @@
 #include "clusterd/records/keeper.h"
 #include "clusterd/records/sites.h"
 
-/* For one program. Making them must not hold up the main loop, and a job may wait for the next program. */
+/* Orders for one program. Making them must not hold up the main loop, and a job may wait for the next program. */
 #define WRITES_MAX 16
-#define ORDERS_MAX 64 /* checks, which only read */
+#define ORDERS_MAX 64 /* checks, which seldom write */
 
 /* The first of a storage's queues that has a due entry is served. */
 enum rank {

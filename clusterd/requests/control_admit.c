@@ -10,7 +10,7 @@
 #include "proto/message.h"
 
 #define RETRY_MS 4
-#define PUT_OFF_MAX 8 /* turns that are spent, before a request is handled in one all the same */
+#define PUT_OFF_MAX 8 /* a held request waits for so many turns that have used up their time */
 
 /* A request that waits for the name service, the next epoch, the VMs' definitions, or a fresh forecast of protection. */
 struct held_request {

@@ -18,8 +18,8 @@
 #include <ctype.h>
 
 #define READS_A_TURN 32
-#define RENEWALS_AT_LEAST                                                                          \
-	256 /* in a turn, so that a stream of changes cannot keep a round from ending */
+/* Renewals before a pause, so that a stream of changes cannot keep a round from ending. */
+#define RENEWALS_AT_LEAST 256
 
 struct kept_vm {
 	char *uuid, *name;

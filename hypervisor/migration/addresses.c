@@ -60,7 +60,7 @@ static void print_listener(const struct inet_diag_msg *m, FILE *out)
 	fprintf(out, ":%u ", ntohs(m->id.idiag_sport));
 }
 
-/* Reading /proc/net/tcp walks the kernel's whole table of connections. False: it lacks sock_diag. */
+/* Reading /proc/net/tcp walks the kernel's whole table of connections. False: the kernel lacks sock_diag. */
 static bool ask_kernel(uint8_t family, FILE *out)
 {
 	_cleanup_close_ int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);

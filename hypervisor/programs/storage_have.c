@@ -140,7 +140,7 @@ static char *lack_in_chain(const struct use *use, const char *top, bool *ret_alo
 }
 
 /*
- * An even number that changes with each write to the file, and with its rights; 0: there is none, as where dates lag behind writes.
+ * A file's state is an even number that changes with its data and its rights. 0: there is none, as where dates lag behind writes.
  * `flags` are for statx().
  */
 static uint64_t state_of(const char *path, int flags, struct statx *ret)
@@ -232,7 +232,7 @@ static struct qemu_user user_of(struct path_user *known, const char *letters)
 	return known->user;
 }
 
-/* What decides whether a file may be used so, apart from the way to it. */
+/* The key of a file's rights: its use, mount, owner and mode. Its folders are not part of it. */
 static char *rights_of(const char *letters, const struct statx *st)
 {
 	return hv_xasprintf("%s %u:%u %llu %u:%u %o", letters, st->stx_dev_major, st->stx_dev_minor,

@@ -15,7 +15,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#define TICK_MS 250 /* while there is work */
+#define TICK_MS 250 /* between two looks while a sweep runs or is due */
 #define LIST_MS 10000
 #define RETRY_MS 5000
 #define HANGS_MS 900000

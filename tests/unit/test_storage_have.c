@@ -266,7 +266,7 @@ Test(storage_have, a_read_only_mount_serves_only_what_is_read)
 
 #define IMAGES 3
 
-/* One probe of own/a/disk, own/b/disk and own/c/disk. A bit for each that has an obstacle. */
+/* Probes own/a/disk, own/b/disk and own/c/disk together. Returns a bit for each with an obstacle. */
 static unsigned probe_all(uint64_t states[IMAGES])
 {
 	_cleanup_(path_user_done) struct path_user known = {.root = folder};
