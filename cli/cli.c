@@ -383,6 +383,34 @@ static const struct command *view_of_backups(const struct cli *cli, const char *
 	return c && used == 2 && !c->min_args && command_is_harmless(c) ? c : NULL;
 }
 
+static enum hv_rc run_line(struct cli *cli, const char *const *words, size_t n)
+{
+	_cleanup_(own_words_done) struct own_words own = {0};
+	const struct command *c = view_of_backups(cli, words, n);
+	size_t used = 0;
+
+	if (c)
+		return run_words(cli, c, words + n, 0);
+	synonym_line(words, n, &own);
+	if (own.at) {
+		words = (const char *const *)own.at;
+		n = own.n;
+	}
+	c = command_meant(words, n, &used);
+	cli->first_word = words[0];
+	if (c && c->run != cmd_help && c == command_find(words, n, &(size_t){0}))
+		cli->other_meaning = command_suggest(words, n);
+	if (c)
+		return run_words(cli, c, words + used, n - used);
+	used = command_group_length(words, n);
+	if (used && (cli->options.help || (n == used + 1 && (strcmp(words[used], "--help") == 0 ||
+							     strcmp(words[used], "-h") == 0)))) {
+		help_group(&cli->out, words, used);
+		return HV_OK;
+	}
+	return unknown_command(cli, words, n);
+}
+
 static bool asks_version(int argc, char **argv)
 {
 	return argc == 2 && (strcmp(argv[1], "--version") == 0 || strcmp(argv[1], "-V") == 0 ||
@@ -393,8 +421,7 @@ static enum hv_rc run(struct cli *cli, int argc, char **argv)
 {
 	_cleanup_free_ const char **words = hv_xcalloc((size_t)argc + 1, sizeof(*words));
 	_cleanup_free_ char *why = NULL;
-	const struct command *c;
-	size_t n = 0, used = 0;
+	size_t n = 0;
 	enum hv_rc rc;
 
 	if (asks_version(argc, argv)) {
@@ -413,22 +440,7 @@ static enum hv_rc run(struct cli *cli, int argc, char **argv)
 		help_overview(cli->options.help ? &cli->out : &cli->err);
 		return cli->options.help ? HV_OK : HV_USAGE;
 	}
-	c = view_of_backups(cli, words, n);
-	if (c)
-		return run_words(cli, c, words + n, 0);
-	c = command_meant(words, n, &used);
-	cli->first_word = words[0];
-	if (c && c->run != cmd_help && c == command_find(words, n, &(size_t){0}))
-		cli->other_meaning = command_suggest(words, n);
-	if (c)
-		return run_words(cli, c, words + used, n - used);
-	used = command_group_length(words, n);
-	if (used && (cli->options.help || (n == used + 1 && (strcmp(words[used], "--help") == 0 ||
-							     strcmp(words[used], "-h") == 0)))) {
-		help_group(&cli->out, words, used);
-		return HV_OK;
-	}
-	return unknown_command(cli, words, n);
+	return run_line(cli, words, n);
 }
 
 /* False: the words name no topic, group or command. */

@@ -36,6 +36,11 @@ extern const struct counterpart noun_parts[];
 extern const struct counterpart synonym_nouns[];
 /* `meant` is a title, or "" for words that must stay a hint. */
 extern const struct counterpart synonym_phrases[];
+/*
+ * `typed` begins a line that would be refused, and `*` in it is any word but an option. `meant`
+ * replaces these words, with $1 to $3 for the stars. The first row counts.
+ */
+extern const struct counterpart synonym_lines[];
 struct synonym_verb {
 	const char *groups; /* between '|'; "": each that has `meant` */
 	const char *typed, *meant;

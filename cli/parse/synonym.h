@@ -17,6 +17,8 @@ struct own_words {
 void own_words_add(struct own_words *words, char *word);
 void own_words_done(struct own_words *words);
 
+/* Before both: "vm logs a" becomes "events --vm a". *ret stays empty if no row matches. */
+void synonym_line(const char *const *words, size_t n, struct own_words *ret);
 /*
  * "--memory 1G" becomes "memory=1G", and "-o json" becomes "--json". Only words that the command
  * would refuse are changed. *ret stays empty if there is none, or if one has no certain meaning.

@@ -201,12 +201,26 @@ static const char *const synonyms[][2] = {
     {"vm migrate a --host h", "vm migrate a h"},
     {"vm disk add a --size 1G --bus scsi", "disk add a 1G bus=scsi"},
     {"host set h --zone east", "host set h zone=east"},
+    {"host maintenance enter h", "host drain h"},
+    {"host maintenance h --disable --wait", "host resume h --wait"},
+    {"vm logs a --tail 5", "events --vm a --lines=5"},
+    {"vm set a --cdrom s:x.iso", "media insert a s:x.iso"},
+    {"vm set a --cdrom none", "media eject a"},
+    {"vm create b --template a --cpus 2", "vm clone a b --vcpus=2"},
+    {"vm migrate a h --live", "vm migrate a h"},
+    {"network create n --bridge br0 --vlan 5", "network add n --uplink br0 --vlan 5"},
+    {"firewall list a", "firewall list --vm a"},
+    {"replica create a --to h", "replica add a h"},
+    {"user grant alice --role viewer --cluster", "access grant add local:alice viewer --cluster"},
+    {"backup-job create j --vms a,b --keep 4", "backups job add j a,b --keep-last=4"},
     /* Two words are too many for a file. */
+    {"backup restore a --name b", "vm restore a --as=b"},
     {"backup list a", "backups list a"},
     {"backup job list", "backups job list"},
     {"backup create a --full", "vm backup a --full"},
     /* These have a meaning already. */
     {"backup list", "config save list"},
+    {"backup restore --overwrite", "config save restore --overwrite"},
     {"backup jobs --overwrite --color never", "config save jobs --overwrite --color never"},
     {"restore vm a", "config restore vm a"},
     {"export vm a", "export vm a"},
@@ -215,7 +229,6 @@ static const char *const synonyms[][2] = {
     {"fence add h d --opt delay=5 --format json", "fence add h d --opt delay=5 --json"},
     {"vm exec a -- ls --format json", "vm exec a -- ls --format json"},
     /* These have several meanings, and are left for the command to refuse. */
-    {"backup restore a", "config save restore a"},
     {"token create a", "token create a"},
     {"vm set a --memory 4096", "vm set a --memory 4096"},
     {"vm set a --cpus 2 --cores 4", "vm set a --cpus 2 --cores 4"},
@@ -248,14 +261,23 @@ static const char *const synonyms[][2] = {
     {"snapshot restore a b", ""},
 };
 
+/* Applies synonym_line() to the words, and returns their number. */
+static size_t order(const char *words[16], size_t n, struct own_words *own)
+{
+	synonym_line(words, n, own);
+	for (size_t i = 0; i < own->n; i++)
+		words[i] = own->at[i];
+	return own->at ? own->n : n;
+}
+
 Test(cli_grammar, a_synonym_runs_only_if_it_does_the_same_elsewhere)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(synonyms); i++) {
 		_cleanup_free_ char *copy = hv_xstrdup(synonyms[i][0]);
 		_cleanup_buffer_ struct buffer line = {0};
-		_cleanup_(own_words_done) struct own_words own = {0};
+		_cleanup_(own_words_done) struct own_words own = {0}, ordered = {0};
 		const char *words[16] = {0};
-		size_t n = split(copy, words), used = 0;
+		size_t n = order(words, split(copy, words), &ordered), used = 0;
 		const struct command *c = command_meant(words, n, &used);
 		_cleanup_free_ char *title = c ? command_title(c) : hv_xstrdup("");
 
@@ -272,6 +294,8 @@ Test(cli_grammar, a_synonym_runs_only_if_it_does_the_same_elsewhere)
 	for (const struct counterpart *p = synonym_phrases; p->typed; p++)
 		if (*p->meant)
 			command_of(p->meant);
+	for (const struct counterpart *p = synonym_lines; p->typed; p++)
+		command_of(p->meant);
 	for (const struct synonym_verb *v = synonym_verbs; v->typed; v++) {
 		_cleanup_free_ char *groups = hv_xstrdup(v->groups);
 
