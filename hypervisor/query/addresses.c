@@ -5,9 +5,11 @@
  */
 #include "base/clock.h"
 #include "base/text.h"
+#include "hypervisor/definition/domain_guest.h"
 #include "hypervisor/guest/agent.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/xml/live_xml.h"
+#include "hypervisor/xml/tree.h"
 
 #include <arpa/inet.h>
 #include <pthread.h>
@@ -77,12 +79,24 @@ static void add_from_arp(virDomainPtr d, Hv__VmAddresses *vm)
 	free(list);
 }
 
+/* libvirtd logs an error for each question to an agent that is not there. */
+static bool agent_is_connected(const char *xml)
+{
+	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
+
+	TREE_NAMED (n, tree_section(doc, "devices"), "channel")
+		if (tree_is(n, "target", "name", DOMAIN_AGENT_CHANNEL))
+			return !tree_is(n, "target", "state", "disconnected");
+	return false;
+}
+
 static struct known *ask(virDomainPtr d, const char *uuid)
 {
+	_cleanup_free_ char *xml = live_xml(d, 0);
 	uint64_t began_ms = mono_ms();
-	json_auto_t *interfaces = agent_glance(d, "guest-network-get-interfaces", ASK_S);
+	json_auto_t *interfaces =
+	    agent_is_connected(xml) ? agent_glance(d, "guest-network-get-interfaces", ASK_S) : NULL;
 	bool silent = !interfaces && mono_ms() - began_ms >= ASK_S * 900ULL;
-	_cleanup_free_ char *xml = interfaces ? live_xml(d, 0) : NULL;
 	struct known *k = hv_xcalloc(1, sizeof(*k));
 
 	k->vm = MESSAGE_NEW(vm_addresses);
