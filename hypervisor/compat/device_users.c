@@ -7,7 +7,9 @@
 #include "proto/storage_kind.h"
 
 #include <fts.h>
+#include <glob.h>
 #include <poll.h>
+#include <unistd.h>
 
 #define SECOND_LOOK_MS 10
 
@@ -17,6 +19,7 @@ void device_users_done(struct device_users *u)
 		free(u->holds[i].folder);
 	free(u->holds);
 	host_links_done(&u->links);
+	buffer_done(&u->gpu_files);
 }
 
 /* ---- guests */
@@ -168,6 +171,52 @@ static char *disk_name(const char *parent, const char *name)
 	return space ? hv_xasprintf("%.*s%s", (int)(path - name), name, space) : hv_xstrdup(name);
 }
 
+static void read_gpu_files(struct device_users *u)
+{
+	_cleanup_free_ char *pattern = hv_xasprintf("%s/proc/[1-9]*/fd/*", device_root);
+	_cleanup_(globfree) glob_t fds = {0};
+
+	buffer_printf(&u->gpu_files, "\n");
+	glob(pattern, GLOB_NOSORT, NULL, &fds);
+	for (size_t i = 0; i < fds.gl_pathc; i++) {
+		const char *pid = fds.gl_pathv[i] + strlen(device_root) + strlen("/proc/");
+		char file[32] = "";
+
+		if (readlink(fds.gl_pathv[i], file, sizeof(file) - 1) > 0 &&
+		    (text_starts(file, "/dev/dri/") || text_starts(file, "/dev/nvidia")))
+			buffer_printf(&u->gpu_files, "%s %lu\n", file, strtoul(pid, NULL, 10));
+	}
+}
+
+/* Taking a GPU from its driver while a program has it open hangs libvirt, or the kernel. */
+static char *gpu_user(struct device_users *u, const char *start, const char *name)
+{
+	_cleanup_free_ char *line = hv_xasprintf("\n%s%s ", start, name);
+	const char *found;
+
+	if (!u->gpu_files.len)
+		read_gpu_files(u);
+	found = strstr(u->gpu_files.data, line);
+	return found ? hv_xasprintf("the host, where process %lu has %s%s open",
+				    strtoul(found + strlen(line), NULL, 10), start, name)
+		     : NULL;
+}
+
+/* NVIDIA's driver has no folder below the card in sysfs. */
+static char *nvidia_user(struct device_users *u, const char *folder)
+{
+	_cleanup_free_ char *path = hv_xasprintf("%s/proc/driver/nvidia/gpus/%s/information",
+						 device_root, path_base(folder));
+	char text[1024], minor[8];
+	const char *line;
+
+	file_peek(path, text, sizeof(text));
+	line = strstr(text, "Device Minor:");
+	return line && sscanf(line, "Device Minor: %7[0-9]", minor) == 1
+		   ? gpu_user(u, "/dev/nvidia", minor)
+		   : NULL;
+}
+
 static char *user_of_part(struct device_users *u, const FTSENT *e, const char *uuid)
 {
 	const char *parent = e->fts_parent->fts_name;
@@ -176,6 +225,8 @@ static char *user_of_part(struct device_users *u, const FTSENT *e, const char *u
 
 	if (strcmp(parent, "net") == 0 && interface_is_used(u, e->fts_name))
 		return hv_xasprintf("the host, for interface %s", e->fts_name);
+	if (strcmp(parent, "drm") == 0)
+		return gpu_user(u, "/dev/dri/", e->fts_name);
 	if (folder && has_other_guest(u, folder, uuid))
 		return hv_xasprintf("another VM, for disk %s", disk);
 	return disk && disk_is_used(disk) ? hv_xasprintf("the host, for disk %s", disk) : NULL;
@@ -193,7 +244,7 @@ static char *user_below(struct device_users *u, const char *folder, const char *
 		if (e->fts_info == FTS_D && e->fts_level > FTS_ROOTLEVEL)
 			user = user_of_part(u, e, uuid);
 	fts_close(walk);
-	return user;
+	return user ? user : nvidia_user(u, folder);
 }
 
 char *device_user(struct device_users *u, const char *folder, const char *uuid)

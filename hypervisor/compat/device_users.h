@@ -3,7 +3,7 @@
  * device_users.h - does this host, or one of its guests, use a device (device_sysfs.h)?
  *
  * The host uses a device through the network interfaces, disks and virtual functions below it. Such a
- * part counts as used if that cannot be found out. Blocks.
+ * part counts as used if that cannot be found out. It uses a GPU that a process has open. Blocks.
  */
 #ifndef HV_HYPERVISOR_COMPAT_DEVICE_USERS_H
 #define HV_HYPERVISOR_COMPAT_DEVICE_USERS_H
@@ -11,6 +11,7 @@
 #include "hypervisor/compat/device_sysfs.h"
 #include "hypervisor/conn.h"
 #include "base/host_links.h"
+#include "base/text.h"
 #include "proto/ids.h"
 
 /* A device or a disk of the host that a guest has. */
@@ -30,6 +31,7 @@ struct device_users {
 	struct device_hold *holds;
 	size_t n_holds;
 	struct host_links links;
+	struct buffer gpu_files; /* lines "/dev/FILE PID"; empty: not read yet */
 	bool guests_read, links_read;
 };
 void device_users_done(struct device_users *u);

@@ -4,6 +4,8 @@
 #include "base/clock.h"
 #include "base/proc_figures.h"
 #include "hypervisor/compat/host_cpu.h"
+#include "hypervisor/compat/address_window.h"
+#include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/compat/host_devices.h"
 #include "hypervisor/compat/named_devices.h"
 #include "hypervisor/compat/target.h"
@@ -211,9 +213,11 @@ static bool networks_ready(struct job *j, const char *xml)
  * libvirt would take any device from the host. This is the last step before the start, so that the
  * check is fresh and no stored file gets a unit's address.
  */
-static bool devices_ready(struct job *j, virConnectPtr v, char **xml, struct unit_claim *claim)
+static bool devices_ready(struct job *j, virConnectPtr v, char **xml, struct unit_claim *claim,
+			  struct start_note *note)
 {
 	_cleanup_free_ char *obstacle = NULL;
+	char *shortage = NULL;
 
 	doing(j, "looking at the host's devices");
 	obstacle = host_devices_forbid_start(v, *xml, j->devices, &j->device_models);
@@ -221,6 +225,10 @@ static bool devices_ready(struct job *j, virConnectPtr v, char **xml, struct uni
 		obstacle = named_devices_pick(v, j->devices->named, xml, claim);
 	if (obstacle)
 		job_finish(j, HV_HYPERVISOR, "%s", obstacle);
+	else if (!*j->memory_file && strstr(*xml, "hostdev"))
+		shortage = address_window_fit(xml, host_address_bits());
+	if (shortage)
+		start_note_warn(note, shortage);
 	return !obstacle;
 }
 
@@ -237,7 +245,7 @@ static enum job_step create(struct job *j, virConnectPtr v)
 	if (start_xml(j, &xml, &note.text) != HV_OK || !networks_ready(j, xml) ||
 	    !start_files_ready(j, &xml, &note) || (!*j->memory_file && !admit_xml(j, v, &xml)) ||
 	    (!*j->memory_file && !host_open_xml(OPENING(j, v), &xml)) ||
-	    !devices_ready(j, v, &xml, &claim))
+	    !devices_ready(j, v, &xml, &claim, &note))
 		return JOB_DONE;
 	private_nics_set_mtu(&xml);
 	start_register_begin(j->uuid);

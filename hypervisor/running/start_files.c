@@ -15,8 +15,7 @@
 #include <errno.h>
 #include <string.h>
 
-/* Takes `text`. */
-static void warn(struct start_note *note, char *text)
+void start_note_warn(struct start_note *note, char *text)
 {
 	_cleanup_free_ char *before = note->text, *more = text;
 	const char *rest = before ? before : "";
@@ -53,10 +52,11 @@ static bool firmware_ready(struct job *j, struct start_note *note)
 	}
 	remark = program_output(p) + strlen(FIRMWARE_IN_PLACE);
 	if (*remark)
-		warn(note, hv_xstrdup(remark));
+		start_note_warn(note, hv_xstrdup(remark));
 	if (program_error(p))
-		warn(note, hv_xasprintf("a start on another host will miss this run's %s: %s",
-					firmware_words(files), program_error(p)));
+		start_note_warn(note,
+				hv_xasprintf("a start on another host will miss this run's %s: %s",
+					     firmware_words(files), program_error(p)));
 	return j->rc == HV_OK;
 }
 
@@ -68,7 +68,8 @@ static void eject_missing(xmlDocPtr doc, struct start_note *note)
 
 		if (!fault)
 			continue;
-		warn(note, hv_xasprintf("drive %s is empty, because %s", device_key(n), fault));
+		start_note_warn(
+		    note, hv_xasprintf("drive %s is empty, because %s", device_key(n), fault));
 		medium_eject(n);
 	}
 }
@@ -122,7 +123,7 @@ bool start_files_ready(struct job *j, char **xml, struct start_note *note)
 		return false;
 	warning = host_start_warning(j);
 	if (warning)
-		warn(note, warning);
+		start_note_warn(note, warning);
 	atomic_store(&j->doing, "looking for its media");
 	if (!*j->memory_file)
 		fit_disks(xml, note);

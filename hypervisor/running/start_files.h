@@ -16,6 +16,9 @@ static inline void start_note_done(struct start_note *note)
 	free(note->text);
 }
 
+/* Takes `text`. */
+void start_note_warn(struct start_note *note, char *text);
+
 /*
  * Puts the firmware state in place, and takes missing media out of *xml, which is about to be
  * started. A loss is added to the note, as a warning. False: the job is finished.

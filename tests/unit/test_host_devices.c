@@ -2,6 +2,7 @@
 /* Passed-through devices, on a sysfs of plain files and with the guests of libvirt's test driver. */
 #include "base/child.h"
 #include "base/condition.h"
+#include "hypervisor/compat/address_window.h"
 #include "hypervisor/compat/host_devices.h"
 #include "hypervisor/compat/named_devices.h"
 #include "hypervisor/compat/unit_failures.h"
@@ -234,6 +235,52 @@ Test(host_devices, a_unit_has_its_model_and_its_whole_group)
 	expect_pick("gpu", "is the model 8086:20b5");
 	sh("rm -r sys");
 	expect_pick("gpu", "0000:65:00 does not exist");
+}
+
+Test(host_devices, a_gpu_is_in_use_while_a_process_has_it_open)
+{
+	name_units("10de:20b5", "0000:65:00.0");
+	sh("card 0 amdgpu; mkdir -p $c/drm/renderD128 proc/77/fd;"
+	   "ln -s /dev/dri/renderD129 proc/77/fd/3; ln -s /dev/nvidia10 proc/77/fd/4");
+	expect_pick("gpu", "function=\"0x0\"");
+	sh("ln -s /dev/dri/renderD128 proc/77/fd/5");
+	expect_pick("gpu", "process 77 has /dev/dri/renderD128 open");
+	sh("rm -r $c/drm; n=proc/driver/nvidia/gpus/${c##*/}; mkdir -p $n;"
+	   "printf 'Model: \\t A100\\nDevice Minor: \\t 1\\n' >$n/information");
+	expect_pick("gpu", "function=\"0x0\"");
+	sh("ln -s /dev/nvidia1 proc/77/fd/6");
+	expect(RENDER, "process 77 has /dev/nvidia1 open");
+}
+
+/* `words` are in the warning, or else in the XML of a VM with so many cards. */
+static void expect_window(const char *cpu, unsigned cards, unsigned host_bits, const char *words)
+{
+	_cleanup_buffer_ struct buffer text = {0};
+	_cleanup_free_ char *xml = NULL, *warning = NULL;
+
+	buffer_printf(&text, "<domain>%s<devices>", cpu);
+	for (unsigned i = 0; i < cards; i++)
+		buffer_printf(&text, HOSTDEV("%u"), i);
+	xml = hv_xasprintf("%s</devices></domain>", text.data);
+	warning = address_window_fit(&xml, host_bits);
+	cr_expect(strstr(warning ? warning : xml, words), "%s", warning ? warning : xml);
+}
+
+#define WITH_42_BITS "<cpu><maxphysaddr mode='emulate' bits='42'/></cpu>"
+
+Test(host_devices, a_guest_gets_the_address_bits_that_its_cards_need)
+{
+	sh("for n in 0 1 2 3; do card $n vfio-pci; printf '0x%x 0x%x 0x%x\\n' "
+	   "0xe0000000 0xe0ffffff 0x40200 0x2000000000 0x3fffffffff 0x14220c >$f/resource; done");
+	expect_window(WITH_42_BITS, 3, 46, "bits='42'");
+	expect_window(WITH_42_BITS, 4, 46, "bits=\"43\"");
+	expect_window("", 1, 46, "bits=\"41\"");
+	expect_window("<cpu mode='host-passthrough'/>", 4, 46, "passthrough'/><devices>");
+	expect_window(WITH_42_BITS, 4, 42, "need 512 GiB");
+	expect_window("<cpu mode='host-passthrough'/>", 1, 39, "give UEFI 64 GiB");
+	/* A small second BAR makes the next card's bridge begin 128 GiB later. */
+	sh("for f in ${c%0}?; do echo 0x4000000000 0x4001ffffff 0x14220c >>$f/resource; done");
+	expect_window(WITH_42_BITS, 4, 52, "bits=\"44\"");
 }
 
 Test(host_devices, a_claim_and_then_the_guest_keep_a_virtual_function)
