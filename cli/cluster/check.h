@@ -14,6 +14,9 @@ void check_after_setup(struct cli *cli);
 void check_before_join(struct cli *cli, const char *name, const struct join_members *members,
 		       const struct token *token);
 
+/* "5. add a fence device (host2): hvcluster help fence add". The caller frees. */
+char *check_step_text(const Hv__CheckStep *step);
+
 /* check_snapshots.c: compares the records of snapshots with their files. `self` is this host. */
 void check_snapshots(struct cli *cli, const char *self, Hv__CheckReport *report);
 

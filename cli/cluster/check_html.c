@@ -146,6 +146,13 @@ void check_write_html(FILE *file, const Hv__CheckReport *report, const struct su
 	element(file, "h2", "%s", report->n_findings ? "Findings" : "No findings");
 	for (size_t i = 0; i < report->n_findings; i++)
 		write_finding(file, report->findings[i]);
+	if (report->n_open_steps)
+		element(file, "h2", "Open steps of the checklist");
+	for (size_t i = 0; i < report->n_open_steps; i++) {
+		_cleanup_free_ char *text = check_step_text(report->open_steps[i]);
+
+		element(file, "p", "%s", text);
+	}
 	if (report->n_backup_targets)
 		element(file, "h2", "Backup targets");
 	for (size_t i = 0; i < report->n_backup_targets; i++) {

@@ -61,6 +61,30 @@ static void show_findings(const struct out *o, const Hv__CheckReport *r)
 	}
 }
 
+char *check_step_text(const Hv__CheckStep *step)
+{
+	struct buffer text = {0};
+
+	buffer_printf(&text, "%u. %s", step->number, step->text);
+	for (size_t i = 0; i < step->n_nodes; i++)
+		buffer_printf(&text, "%s%s%s", i ? ", " : " (", step->nodes[i],
+			      i + 1 < step->n_nodes ? "" : ")");
+	buffer_printf(&text, ": %s", step->fix);
+	return buffer_take(&text);
+}
+
+/* On the error stream, because scripts read the one line of a report without findings. */
+static void show_steps(const struct cli *cli, const Hv__CheckReport *r)
+{
+	fflush(cli->out.file);
+	for (size_t i = 0; i < r->n_open_steps; i++) {
+		_cleanup_free_ char *text = check_step_text(r->open_steps[i]);
+
+		out_printf(&cli->err, PLAIN, "%s  %s\n", i ? "" : "Open steps of the checklist:\n",
+			   text);
+	}
+}
+
 static void show_report(const struct out *o, const Hv__CheckReport *r)
 {
 	show_findings(o, r);
@@ -154,6 +178,17 @@ static void run(struct cli *cli, struct check *c)
 	judge_cluster(&c->survey, r);
 }
 
+static void add_open_steps(const Hv__CheckResponse *known, Hv__CheckReport *r)
+{
+	bool safe = false;
+
+	for (size_t i = 0; i < r->n_backup_targets; i++)
+		safe = safe || strcmp(r->backup_targets[i]->safety, "safe") == 0;
+	for (size_t i = 0; i < known->n_open_steps; i++)
+		if (!safe || strcmp(known->open_steps[i]->code, STEP_SAFE_COPY) != 0)
+			MESSAGE_APPEND(r, open_steps, message_copy(&known->open_steps[i]->base));
+}
+
 enum hv_rc cmd_check(struct cli *cli)
 {
 	static const struct output_kind report = {
@@ -181,13 +216,16 @@ enum hv_rc cmd_check(struct cli *cli)
 		check_records(cli, c.report);
 	if (c.response->check->backup_targets)
 		safety_check_targets(cli, c.report);
+	add_open_steps(c.response->check, c.report);
 	rc = cli->options.html ? save_html(cli, &c) : HV_OK;
 	if (rc != HV_OK)
 		return rc;
-	if (cli->options.json)
+	if (cli->options.json) {
 		json_show(cli, c.response, json_of(&c.report->base), false);
-	else
+	} else {
 		show_report(&cli->out, c.report);
+		show_steps(cli, c.report);
+	}
 	warn_of_silence(cli, c.response->check);
 	return c.report->errors ? HV_FAILED : HV_OK;
 }

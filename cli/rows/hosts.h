@@ -19,7 +19,8 @@ COMMAND("", "metrics", "", "the cluster's state in Prometheus' text format",
 COMMAND("", "check", "[PATH...]", "test hosts, network, storage and fencing, from each host to each",
 	"Each finding has a code, its meaning and a fix. Running VMs are not disturbed. The storage of the VMs\n"
 	"is tested, or each PATH instead. The exit status is 1 if there are errors.\n"
-	"Warnings alone give 0. A PATH is a folder, a block device, or libvirt's pool:NAME.",
+	"Warnings alone give 0. A PATH is a folder, a block device, or libvirt's pool:NAME.\n"
+	"Without a PATH the report also has the open steps of the guide's checklist.",
 	0, CLI_ARGS_MAX, OPTIONS(OPT_JSON, OPT_HTML), SENDS_REQUEST(CHECK), cmd_check, ANSWER(check_report))
 
 COMMAND("", "init", "[CLUSTER]", "make this host the first one of a new cluster",

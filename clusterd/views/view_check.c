@@ -4,6 +4,7 @@
  * plan of what the hosts are to measure (setup/check/survey.h).
  */
 #include "clusterd/requests/underlay.h"
+#include "clusterd/views/view_checklist.h"
 #include "clusterd/views/view_condition.h"
 #include "clusterd/views/cpu_loss.h"
 #include "clusterd/views/view_items.h"
@@ -553,6 +554,8 @@ enum hv_rc view_check(const struct view *v, const Hv__CheckRequest *req, Hv__Con
 	judge_receivers(cluster_alerts(v->c), check);
 	list_lock_releases(v, check);
 	check->backup_targets = cluster_backup_target_count(v->c) && !(req && req->without_storage);
+	if (!(req && req->without_storage))
+		view_open_steps(v, check);
 	all.budget.left = VIEW_BYTES - RESERVE_BYTES - hv__check_response__get_packed_size(check);
 	if (!all_storage)
 		add(&all, CHECK_INCOMPLETE, "",

@@ -122,6 +122,8 @@ Hv__Health *view_health(const struct view *v, const Hv__StatusResponse *s);
 /* ---- view_fence.c */
 /* Would a device or the watchdog prove the node off? */
 bool view_can_be_fenced(const struct view *v, const struct node *n);
+/* Would one network's outage reset the hosts, without anybody having accepted that? */
+bool view_has_single_network(const struct view *v);
 /* One word: could the node be fenced now? */
 const char *view_fencing_word(const struct view *v, const struct node *n);
 Hv__FencePathInfo *view_path_info(const struct view *v, const struct fence_path *p);

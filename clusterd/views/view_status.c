@@ -449,7 +449,7 @@ static void add_turns(const struct view *v, Hv__StatusResponse *s)
 	s->loop_too_long = v->turns->too_long;
 }
 
-static bool has_single_network(const struct view *v)
+bool view_has_single_network(const struct view *v)
 {
 	const struct node *self = cluster_node(v->c, v->self);
 	size_t links = 0;
@@ -497,7 +497,7 @@ enum hv_rc view_status(const struct view *v, const Hv__StatusRequest *req _unuse
 			 view_node_info(v, cluster_node_at(v->c, i)));
 	view_fence_summary(v, s);
 	s->no_receivers = !cluster_alerts(v->c)->n_programs;
-	s->single_network = has_single_network(v);
+	s->single_network = view_has_single_network(v);
 	view_conditions(v, NULL, &budget, &s->conditions, &s->n_conditions);
 	view_condition_warnings(&budget, s);
 	view_restore_warnings(v, s);

@@ -97,4 +97,7 @@ static inline const char *check_code_name(enum check_code code)
 	return names[code];
 }
 
+/* The checklist's step that is done when a backup target is safe. */
+#define STEP_SAFE_COPY "safe-copy"
+
 #endif

@@ -158,6 +158,13 @@ def sound(lab, cluster):
 @pytest.mark.telling
 def test_a_sound_cluster_one_fault_and_the_report(lab, sound):
     wait_until(lambda: sound.run("check", check=False).stdout == "Checked 3 hosts and 1 storage path: no findings.\n", PATIENCE, "one line")
+    assert "  10. add a backup target: " in sound.run("check").stderr
+    sound.run("backups", "target", "add", "nas", "/srv/vms/backups")
+    steps = {step["code"]: step for step in sound.json("check")["open_steps"]}
+    assert "backup-target" not in steps and "first-vm" not in steps and "safe-copy" in steps and steps["drill"]["nodes"] == list(ALL)
+    sound.run("backups", "target", "remove", "nas", "--yes")
+    sound.run("vm", "list", "--wide")
+    assert not [host for host in ALL if "agent is not configured" in lab.exec(host, "cat", "/var/log/libvirt/libvirtd.log").stdout]
     assert not list((lab.shared / "disks").glob(".hvcluster-check-*"))
     try_each(lab, QUICK[:1])
 

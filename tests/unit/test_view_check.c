@@ -45,6 +45,41 @@ static void run_vm(struct small *s, unsigned i)
 	small_vm_runs(s, name);
 }
 
+/* "CODE,HOST,HOST CODE" */
+static const char *open_steps(const struct small *s)
+{
+	_cleanup_message_ Hv__ControlResponse *r = response();
+	_cleanup_buffer_ struct buffer all = {0};
+	const struct view v = view_of(s);
+	static char text[1024];
+
+	cr_assert_eq(view_check(&v, &(Hv__CheckRequest)HV__CHECK_REQUEST__INIT, r), HV_OK);
+	for (size_t i = 0; i < r->check->n_open_steps; i++) {
+		const Hv__CheckStep *step = r->check->open_steps[i];
+
+		buffer_join(&all, " ", "%s", step->code);
+		for (size_t k = 0; k < step->n_nodes; k++)
+			buffer_printf(&all, ",%s", step->nodes[k]);
+	}
+	snprintf(text, sizeof(text), "%s", all.data);
+	return text;
+}
+
+Test(view_check, a_step_of_the_checklist_is_open_until_it_is_taken)
+{
+	_cleanup_small_ struct small s = small_online();
+	struct node *n = (struct node *)cluster_node(s.c, 1);
+
+	cr_expect_str_eq(open_steps(&s),
+			 "storage fence-device,host1,host2 witness drill,host1,host2 first-vm "
+			 "backup-target backup-job backup-test safe-copy alerts web-page");
+	run_vm(&s, 1);
+	n->drill_wall_ms = 1;
+	((struct vm *)cluster_vm_at(s.c, 0))->backup.test.outcome = HV__BOOT_TEST__OUTCOME__PASSED;
+	cr_expect(strstr(open_steps(&s), " drill,host2 backup-target backup-job safe-copy "), "%s",
+		  open_steps(&s));
+}
+
 Test(view_check, one_vm_more_than_a_single_host_holds)
 {
 	_cleanup_small_ struct small s = small_online();
