@@ -150,7 +150,7 @@ def test_twenty_vms_come_back_on_other_hosts_through_a_power_cut(lab: Lab, clust
         cluster.run("host", "remove", host, "--wait")
         lab.off(host)
         lab.hosts.remove(host)
-    script = by_the_manual("recover", far=FAR).replace("--password-file -", " ".join(PASSWORD)).replace("--off lab", f"--off {lab.name}")
+    script = by_the_manual("recover", backup=FAR).replace("--password-file -", " ".join(PASSWORD)).replace("--off lab", f"--off {lab.name}")
     look, recover = (line.split("#")[0].split()[1:] for line in script.splitlines())
     plan = cluster.json(*look, timeout=LONG)
     assert not cluster.vms() and not cluster.json("backups", "target", "list")["targets"]
