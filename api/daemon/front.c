@@ -104,6 +104,10 @@ bool front_is_own_page(const struct request *r)
 	if (strcasecmp(site, r->host) == 0)
 		return true;
 	name = host_of(site, &has_port);
+	/* Only the proxy knows on which port the browser has reached it. */
+	if (r->forwarded_port &&
+	    strcmp(has_port ? strrchr(site, ':') + 1 : "443", r->forwarded_port) != 0)
+		return false;
 	asked = host_of(r->host, &has_port);
 	/* No proxy has changed this Host, so the page is another service's, on another port. */
 	if (has_port && strcasecmp(name, asked) == 0)

@@ -19,7 +19,7 @@ bool front_trusts(const struct in6_addr *address);
  * trusted proxy. Earlier addresses are ignored, because the client can forge them.
  */
 struct in6_addr front_client(const struct request *r, const struct in6_addr *sender);
-/* Does its Origin name the host that it asks, or one of the API's names? */
+/* Does its Origin name the host that it asks, or one of the API's names on the proxy's port? */
 bool front_is_own_page(const struct request *r);
 /* Refuses what another site's page may have made a browser send with the cookie or a password. */
 enum refusal front_check_origin(const struct request *r);

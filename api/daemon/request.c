@@ -218,6 +218,8 @@ static enum refusal read_header(struct request *r, char *value)
 		r->passed[r->n_passed++] = (struct pair){name, value};
 	} else if (strcmp(name, "x-forwarded-for") == 0)
 		read_forwarded(r, value);
+	else if (strcmp(name, "x-forwarded-port") == 0 && !r->forwarded_port)
+		r->forwarded_port = trim(strsep(&value, ","));
 	else if (strcmp(name, "connection") == 0)
 		r->closes |= list_has(value, "close");
 	else if (strcmp(name, "upgrade") == 0)

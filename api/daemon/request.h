@@ -28,7 +28,8 @@ struct request {
 	size_t n_passed;
 	char *forwarded[FORWARDED_MAX]; /* of X-Forwarded-For, the nearest proxy's entry last */
 	size_t n_forwarded;
-	uint64_t body_bytes; /* 0 if it is chunked */
+	char *forwarded_port; /* the first of X-Forwarded-Port; may be NULL */
+	uint64_t body_bytes;  /* 0 if it is chunked */
 	bool chunked, expects_continue, closes, websocket;
 	char *host, *origin, *authorization, *length, *coding, *websocket_key, *websocket_version;
 	char *cookie;	       /* the value of API_COOKIE */

@@ -107,6 +107,8 @@ def test_the_guides_proxies_pass_the_page_uploads_and_clients_addresses(lab, clu
                 run.send({"words": ["vm", "list"]})
                 assert json.loads(run.rest()[0][-1]) == {"exit_status": 0}
             assert browser.post("/v1/run", {"words": ["status"]}, cookie | {"Origin": "https://other.example.org"}).status == 403
+            other_port = "https://" + browser.origin.removeprefix("https://").partition(":")[0] + ":9090"
+            assert browser.post("/v1/run", {"words": ["status"]}, cookie | {"Origin": other_port}).status == 403
 
             assert post_in_chunks(admin, "/v1/run", "application/json", b'{"words": ', b'["vm", "list"]}').json()["exit_status"] == 0
             assert post_in_chunks(admin, "/v1/run", "application/json", b" " * (1 << 20), b"{}").status == 413
