@@ -70,6 +70,7 @@ enum request_node { ANY_NODE, ACTIVE_NODE };
 	ANSWER(ACCESS_PROVIDER, access_provider, AccessProviderRequest, ANY_NODE, ADMIN) \
 	ANSWER(ACCESS_LOGIN_LIST, access_login_list, AccessLoginListRequest, ANY_NODE, ADMIN) \
 	ANSWER(ACCESS_USER_LIST, access_user_list, AccessUserListRequest, ANY_NODE, ADMIN) \
+	ANSWER(ACCESS_FACTOR_LIST, access_factor_list, AccessFactorListRequest, ANY_NODE, ADMIN) \
 	ANSWER(ACCESS_DIRECTORY, access_directory, AccessDirectoryRequest, ANY_NODE, ADMIN) \
 	ANSWER(ACCESS_CREDENTIALS, access_credentials, AccessCredentialsRequest, ACTIVE_NODE, ADMIN) \
 	ANSWER(API,             api,             ApiRequest,       ANY_NODE,    VIEWER) \

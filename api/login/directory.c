@@ -3,6 +3,7 @@
 
 #include "api/login/ad_account.h"
 #include "api/login/claims.h"
+#include "api/login/entry_id.h"
 #include "api/login/form.h"
 #include "api/login/ldap_link.h"
 #include "base/text.h"
@@ -26,7 +27,12 @@ struct search {
 	struct ldap_link link;
 	char **dns; /* the user's, then those of the groups that were found */
 	size_t n_dns;
-	char *name;	       /* the user's, as the directory spells it */
+	char *name;	  /* the user's, as the directory spells it */
+	char *first_name; /* the first of the entry's names in the alphabet */
+	char *aliases[LOGIN_ALIASES_MAX];
+	size_t n_aliases;
+	char *id;	       /* NULL: the server gives none */
+	char *primary_filter;  /* finds the user's primary group; may be NULL */
 	struct berval **token; /* the SIDs of the user's groups in a domain; NULL: not known */
 	Hv__LoginResult *result;
 };
@@ -38,6 +44,11 @@ static void search_done(struct search *s)
 		free(s->dns[i]);
 	free(s->dns);
 	free(s->name);
+	free(s->first_name);
+	for (size_t i = 0; i < s->n_aliases; i++)
+		free(s->aliases[i]);
+	free(s->id);
+	free(s->primary_filter);
 	ldap_value_free_len(s->token);
 }
 
@@ -106,6 +117,14 @@ static void add_equal(struct buffer *filter, const char *attribute, const char *
 	ber_memfree(escaped.bv_val);
 }
 
+/* NULL: it is no name. */
+static char *name_of(const struct berval *value)
+{
+	_cleanup_free_ char *name = hv_xstrndup(value->bv_val ? value->bv_val : "", value->bv_len);
+
+	return strlen(name) == value->bv_len && login_name_valid(name) ? steal_ptr(name) : NULL;
+}
+
 /* Of several values `wanted`, which may be NULL; else the first. NULL: none is a name. */
 static char *name_in(const struct search *s, LDAPMessage *entry, const char *attribute,
 		     const char *wanted)
@@ -114,15 +133,56 @@ static char *name_in(const struct search *s, LDAPMessage *entry, const char *att
 	char *name = NULL;
 
 	for (size_t i = 0; values && values[i]; i++) {
-		_cleanup_free_ char *value =
-		    hv_xstrndup(values[i]->bv_val ? values[i]->bv_val : "", values[i]->bv_len);
+		_cleanup_free_ char *value = name_of(values[i]);
 
-		if (strlen(value) == values[i]->bv_len && login_name_valid(value) &&
-		    (!name || (wanted && strcasecmp(value, wanted) == 0)))
+		if (value && (!name || (wanted && strcasecmp(value, wanted) == 0)))
 			text_set(&name, value);
 	}
 	ldap_value_free_len(values);
 	return name;
+}
+
+static char *id_in(const struct search *s, LDAPMessage *entry, const char *attribute,
+		   char *(*read)(const void *value, size_t len))
+{
+	struct berval **values = ldap_get_values_len(s->link.ld, entry, attribute);
+	char *id = values && *values ? read((*values)->bv_val, (*values)->bv_len) : NULL;
+
+	ldap_value_free_len(values);
+	return id;
+}
+
+static char *primary_filter_of(const struct search *s, LDAPMessage *user)
+{
+	struct berval **sid = ldap_get_values_len(s->link.ld, user, "objectSid");
+	_cleanup_free_ char *text = name_in(s, user, "primaryGroupID", NULL);
+	int64_t rid;
+	char *filter = sid && *sid && text && hv_parse_number(text, 1, UINT32_MAX, &rid)
+			   ? sid_filter((*sid)->bv_val, (*sid)->bv_len, (uint32_t)rid)
+			   : NULL;
+
+	ldap_value_free_len(sid);
+	return filter;
+}
+
+static void take_user(struct search *s, LDAPMessage *entry, const char *typed)
+{
+	struct berval **values = ldap_get_values_len(s->link.ld, entry, user_attribute(s));
+
+	s->name = name_in(s, entry, user_attribute(s), typed);
+	for (size_t i = 0; s->name && values && values[i]; i++) {
+		_cleanup_free_ char *name = name_of(values[i]);
+
+		if (name && (!s->first_name || strcmp(name, s->first_name) < 0))
+			text_set(&s->first_name, name);
+		if (name && strcmp(name, s->name) != 0 && s->n_aliases < LOGIN_ALIASES_MAX)
+			s->aliases[s->n_aliases++] = steal_ptr(name);
+	}
+	ldap_value_free_len(values);
+	s->id = id_in(s, entry, "objectGUID", id_of_object_guid);
+	if (!s->id)
+		s->id = id_in(s, entry, "entryUUID", id_of_entry_uuid);
+	s->primary_filter = is_ad(s) ? primary_filter_of(s, entry) : NULL;
 }
 
 /* False: it is known already, or has no DN. */
@@ -143,6 +203,11 @@ static bool add_dn(struct search *s, LDAPMessage *entry)
  * ---- the steps. False: the next step must not follow. Then the result has a refusal, or else the
  * server has failed, and the link says why.
  */
+
+static bool open_server(struct search *s)
+{
+	return link_open(&s->link, s->url, s->d->ca, login_directory_timeout_s(s->d));
+}
 
 static bool bind_account(struct search *s)
 {
@@ -192,8 +257,10 @@ static bool search_users(struct search *s, const char *filter, const char *typed
 			 const char *domain, size_t *ret_count)
 {
 	_cleanup_(answer_freep) LDAPMessage *answer = NULL;
-	int rc = link_search(&s->link, s->d->base_dn, LDAP_SCOPE_SUBTREE, filter,
-			     ATTRIBUTES(user_attribute(s)), 2, &answer);
+	int rc = link_search(
+	    &s->link, s->d->base_dn, LDAP_SCOPE_SUBTREE, filter,
+	    ATTRIBUTES(user_attribute(s), "objectGUID", "entryUUID", "objectSid", "primaryGroupID"),
+	    2, &answer);
 	LDAPMessage *entry;
 
 	if (rc != LDAP_SUCCESS && rc != LDAP_SIZELIMIT_EXCEEDED)
@@ -203,8 +270,8 @@ static bool search_users(struct search *s, const char *filter, const char *typed
 		*ret_count = 2;
 	else
 		*ret_count = entry && (!domain || is_in_domain(s, entry, domain));
-	if (*ret_count == 1 && add_dn(s, entry))
-		s->name = name_in(s, entry, user_attribute(s), typed);
+	if (*ret_count == 1 && !s->name && add_dn(s, entry))
+		take_user(s, entry, typed);
 	return true;
 }
 
@@ -246,6 +313,31 @@ static bool find_user(struct search *s, const char *typed)
 	return login_refuse_password(s->result);
 }
 
+/* A name that another entry has, too, is nobody's: it cannot log in, so its grants must not count. */
+static bool check_aliases(struct search *s)
+{
+	for (size_t i = s->n_aliases; i--;) {
+		_cleanup_free_ char *filter = user_filter(s, s->aliases[i]);
+		size_t count = 0;
+
+		if (!search_users(s, filter, s->aliases[i], NULL, &count))
+			return false;
+		if (count == 1 && !(is_ad(s) && strchr(s->aliases[i], '\\')))
+			continue;
+		free(s->aliases[i]);
+		s->aliases[i] = s->aliases[--s->n_aliases];
+	}
+	return true;
+}
+
+static bool is_counted(struct search *s, const char *counted_name)
+{
+	if (strcasecmp(s->first_name, counted_name) == 0)
+		return true;
+	message_set(&s->result->name_to_count, s->first_name);
+	return false;
+}
+
 static bool check_password(struct search *s, const char *password)
 {
 	_cleanup_buffer_ struct buffer fault = {0};
@@ -279,8 +371,11 @@ static char *member_filter(const struct search *s, size_t from, size_t to)
 			add_equal(&filter, "uniqueMember", s->dns[i]);
 	}
 	/* memberUid holds a uid; the value of another attribute could be another user's. */
-	if (!from && strcasecmp(user_attribute(s), "uid") == 0)
+	if (!from && strcasecmp(user_attribute(s), "uid") == 0) {
 		add_equal(&filter, "memberUid", s->name);
+		for (size_t i = 0; i < s->n_aliases; i++)
+			add_equal(&filter, "memberUid", s->aliases[i]);
+	}
 	buffer_printf(&filter, ")");
 	return buffer_take(&filter);
 }
@@ -350,12 +445,31 @@ static bool add_groups_of(struct search *s, size_t from, size_t to)
 	return true;
 }
 
+/* The primary group does not list its members. Without the option, only a look-up names it. */
+static bool add_primary_group(struct search *s)
+{
+	_cleanup_(answer_freep) LDAPMessage *answer = NULL;
+	_cleanup_free_ char *name = NULL;
+	LDAPMessage *group;
+
+	if (!s->primary_filter || (!s->d->primary_group && !s->is_lookup))
+		return true;
+	if (link_search(&s->link, group_base(s), LDAP_SCOPE_SUBTREE, s->primary_filter,
+			ATTRIBUTES("sAMAccountName"), 1, &answer) != LDAP_SUCCESS)
+		return explain(s, "for the primary group below", group_base(s));
+	group = ldap_first_entry(s->link.ld, answer);
+	name = group ? name_in(s, group, "sAMAccountName", NULL) : NULL;
+	message_set(&s->result->primary_group, name ? name : "");
+	return !name || !s->d->primary_group || !add_dn(s, group) ||
+	       login_add_group(s->result, name);
+}
+
 /* The token only takes groups away: it also has the primary group, and those outside --group-base. */
 static bool add_groups(struct search *s)
 {
 	size_t from = 0;
 
-	if (is_ad(s) && !read_token(s))
+	if (is_ad(s) && (!read_token(s) || !add_primary_group(s)))
 		return false;
 	for (int depth = 0; depth < NESTING_MAX && from < s->n_dns; depth++) {
 		for (size_t end = s->n_dns, to; from < end; from = to) {
@@ -364,6 +478,31 @@ static bool add_groups(struct search *s)
 				return false;
 		}
 	}
+	return true;
+}
+
+static bool check_primary(struct search *s, const char *name)
+{
+	_cleanup_(answer_freep) LDAPMessage *groups = NULL, *users = NULL;
+	_cleanup_buffer_ struct buffer filter = {0};
+	_cleanup_free_ char *of_users = NULL;
+	struct berval **sid;
+	LDAPMessage *group;
+
+	add_equal(&filter, "sAMAccountName", name);
+	if (link_search(&s->link, group_base(s), LDAP_SCOPE_SUBTREE, filter.data,
+			ATTRIBUTES("objectSid"), 1, &groups) < 0)
+		return false;
+	group = ldap_first_entry(s->link.ld, groups);
+	sid = group ? ldap_get_values_len(s->link.ld, group, "objectSid") : NULL;
+	of_users = hv_xasprintf("(primaryGroupID=%u)",
+				sid && *sid ? sid_rid((*sid)->bv_val, (*sid)->bv_len) : 0);
+	ldap_value_free_len(sid);
+	if (link_search(&s->link, s->d->base_dn, LDAP_SCOPE_SUBTREE, of_users,
+			ATTRIBUTES(LDAP_NO_ATTRS), 1, &users) < 0)
+		return false;
+	if (ldap_first_entry(s->link.ld, users))
+		message_set(&s->result->primary_group, name);
 	return true;
 }
 
@@ -398,8 +537,8 @@ void directory_check(const Hv__LoginDirectory *d, Hv__LoginResult *result)
 		_cleanup_(search_done) struct search s = {
 		    .d = d, .url = d->urls[i], .result = result};
 
-		if (link_open(&s.link, s.url, d->ca) && bind_account(&s) &&
-		    has_entry(&s, d->base_dn) && has_entry(&s, group_base(&s)) && takes_filter(&s))
+		if (open_server(&s) && bind_account(&s) && has_entry(&s, d->base_dn) &&
+		    has_entry(&s, group_base(&s)) && takes_filter(&s))
 			continue;
 		add_fault(&faults, &s);
 		failed++;
@@ -411,8 +550,19 @@ void directory_check(const Hv__LoginDirectory *d, Hv__LoginResult *result)
 		message_set(&result->warning, utf8_clean(faults.data));
 }
 
+void directory_ask_primary(const Hv__LoginDirectory *d, const char *group, Hv__LoginResult *result)
+{
+	for (size_t i = 0; i < d->n_urls; i++) {
+		_cleanup_(search_done) struct search s = {
+		    .d = d, .url = d->urls[i], .result = result};
+
+		if (open_server(&s) && bind_account(&s) && check_primary(&s, group))
+			return;
+	}
+}
+
 void directory_ask(const Hv__LoginDirectory *d, const char *user, const char *password,
-		   Hv__LoginResult *result)
+		   const char *counted_name, Hv__LoginResult *result)
 {
 	_cleanup_buffer_ struct buffer faults = {0}, for_strangers = {0};
 
@@ -420,13 +570,16 @@ void directory_ask(const Hv__LoginDirectory *d, const char *user, const char *pa
 		_cleanup_(search_done) struct search s = {
 		    .d = d, .url = d->urls[i], .is_lookup = !password, .result = result};
 
-		if (link_open(&s.link, s.url, d->ca) && bind_account(&s) && find_user(&s, user) &&
-		    (!password || check_password(&s, password)) && add_groups(&s)) {
+		if (open_server(&s) && bind_account(&s) && find_user(&s, user) &&
+		    (!password || (is_counted(&s, counted_name) && check_password(&s, password))) &&
+		    check_aliases(&s) && add_groups(&s)) {
+			message_set(&result->entry_id, s.id ? s.id : "");
+			texts_set(&result->aliases, &result->n_aliases, s.aliases, s.n_aliases);
 			message_set(&result->user, s.name);
 			return;
 		}
 		texts_set(&result->groups, &result->n_groups, NULL, 0);
-		if (result->rc != HV_OK)
+		if (result->rc != HV_OK || *result->name_to_count)
 			return;
 		add_fault(&faults, &s);
 		buffer_join(&for_strangers, "; ", "%s %s", s.url, s.link.why);

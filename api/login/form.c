@@ -4,6 +4,7 @@
 #include "api/login/claims.h"
 #include "api/login/totp.h"
 #include "base/text.h"
+#include "cli/login/job.h"
 #include "cli/login/password.h"
 #include "proto/message.h"
 #include "resource/state/login.h"
@@ -14,13 +15,13 @@
 
 bool login_refuse_password(Hv__LoginResult *result)
 {
-	return login_refuse(result, HV_BAD_TOKEN, "", "the user name or the password is wrong");
+	return login_refuse(result, HV_BAD_TOKEN, "", LOGIN_WRONG_TEXT);
 }
 
 static bool has_known_keys(json_t *object)
 {
 	static char *const known[] = {"user",	      "password",      "source", "code",
-				      "new_password", "second_factor", "secret"};
+				      "new_password", "second_factor", "secret", "setup_code"};
 	const char *key;
 	json_t *value;
 
@@ -48,9 +49,10 @@ static const char *change_fault(const Hv__LoginForm *form, bool changes_password
 {
 	static char *const known[] = {"", "offer", "on", "off"};
 
-	if (form->source != SOURCE_LOCAL && (changes_password || *form->second_factor))
-		return "only a user of the cluster has a password or a second factor to change "
-		       "here";
+	if (form->source != SOURCE_LOCAL && changes_password)
+		return "only a user of the cluster has a password to change here";
+	if (*form->setup_code && strcmp(form->second_factor, "on") != 0)
+		return "a setup code only serves to set up a second factor";
 	if (!texts_have(known, ARRAY_SIZE(known), form->second_factor))
 		return "second_factor is offer, on or off";
 	if (strcmp(form->second_factor, "on") == 0 && !totp_secret_valid(form->new_secret))
@@ -78,6 +80,7 @@ bool form_read(ProtobufCBinaryData body, Hv__LoginResult *result)
 	form->new_password = hv_xstrdup(claim_text(object, "new_password"));
 	form->second_factor = hv_xstrdup(claim_text(object, "second_factor"));
 	form->new_secret = hv_xstrdup(claim_text(object, "secret"));
+	form->setup_code = hv_xstrdup(claim_text(object, "setup_code"));
 	fault = change_fault(form, json_object_get(object, "new_password") != NULL);
 	if (fault)
 		return login_refuse(result, HV_BAD_INPUT, "", "%s", fault);

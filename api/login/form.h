@@ -5,6 +5,7 @@
  *   user, password
  *   source          local, the default, or ldap
  *   code            of the user's app, or a recovery code
+ *   setup_code      an administrator's, with second_factor on
  *   new_password    a user of the cluster changes it with this login
  *   second_factor   offer: only asks for a random secret. on: with `secret` and its `code`. off
  */

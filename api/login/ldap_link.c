@@ -47,9 +47,9 @@ static bool set_number(LDAP *ld, int option, int value)
 	return ldap_set_option(ld, option, &value) == LDAP_OPT_SUCCESS;
 }
 
-static bool set_options(LDAP *ld)
+static bool set_options(LDAP *ld, unsigned step_s)
 {
-	const struct timeval limit = {.tv_sec = LINK_STEP_S};
+	const struct timeval limit = {.tv_sec = step_s};
 
 	return set_number(ld, LDAP_OPT_PROTOCOL_VERSION, LDAP_VERSION3) &&
 	       ldap_set_option(ld, LDAP_OPT_REFERRALS, LDAP_OPT_OFF) == LDAP_OPT_SUCCESS &&
@@ -131,7 +131,7 @@ static void cut_socket(int number)
 }
 
 /* libldap 2.5 keeps no time limit in a handshake, so a server that hangs would hide the next one. */
-static int shake_hands(LDAP *ld, bool at_once)
+static int shake_hands(LDAP *ld, bool at_once, unsigned step_s)
 {
 	int fd = -1, rc;
 
@@ -140,7 +140,7 @@ static int shake_hands(LDAP *ld, bool at_once)
 	watched_socket = fd;
 	was_cut = false;
 	signal(SIGALRM, cut_socket);
-	alarm(LINK_STEP_S);
+	alarm(step_s);
 	rc = at_once ? ldap_install_tls(ld) : ldap_start_tls_s(ld, NULL, NULL);
 	alarm(0);
 	return was_cut ? LDAP_TIMEOUT : rc;
@@ -192,7 +192,7 @@ static bool start_tls(struct ldap_link *l, bool at_once)
 	int rc;
 
 	trace(l);
-	rc = shake_hands(l->ld, at_once);
+	rc = shake_hands(l->ld, at_once, l->step_s);
 	trace(NULL);
 	if (rc >= 0 || rc == LDAP_TIMEOUT)
 		text_set_optional(&l->tls_reason, "");
@@ -207,14 +207,15 @@ static bool start_tls(struct ldap_link *l, bool at_once)
 		    "speaks no TLS there; an own CA needs --ca-file");
 }
 
-bool link_open(struct ldap_link *l, const char *url, const char *ca)
+bool link_open(struct ldap_link *l, const char *url, const char *ca, unsigned step_s)
 {
 	_cleanup_free_ char *plain = NULL;
 
 	/* The host's ldap.conf could turn the checks off. */
 	setenv("LDAPNOINIT", "1", 1);
+	l->step_s = step_s;
 	plain = plain_url(url);
-	if (!plain || ldap_initialize(&l->ld, plain) != LDAP_SUCCESS || !set_options(l->ld))
+	if (!plain || ldap_initialize(&l->ld, plain) != LDAP_SUCCESS || !set_options(l->ld, step_s))
 		return fail(l, "is no URL that libldap can use");
 	if (!trust(l->ld, ca))
 		return fail(l,
@@ -246,7 +247,7 @@ int link_bind(struct ldap_link *l, const char *dn, const char *password)
 int link_search(struct ldap_link *l, const char *base, int scope, const char *filter,
 		const char *const *attributes, int most, LDAPMessage **ret)
 {
-	struct timeval limit = {.tv_sec = LINK_STEP_S};
+	struct timeval limit = {.tv_sec = l->step_s};
 
 	*ret = NULL;
 	return note(l, "the search",

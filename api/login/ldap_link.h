@@ -7,10 +7,9 @@
 
 #include <ldap.h>
 
-#define LINK_STEP_S 3 /* for the connection, for TLS, and for each request */
-
 struct ldap_link {
 	LDAP *ld;
+	unsigned step_s; /* the time limit for the connection, for TLS, and for each request */
 	/* After a failure: */
 	char *why;	   /* what follows the server's URL in a sentence */
 	char *tls_reason;  /* the TLS library's words, which strangers do not get; may be NULL */
@@ -21,7 +20,7 @@ struct ldap_link {
  * Checks the certificate against `ca` (PEM; "": the host's CAs), and its name against the URL. Each
  * certificate in `ca` is trusted, also one that is no root.
  */
-bool link_open(struct ldap_link *l, const char *url, const char *ca);
+bool link_open(struct ldap_link *l, const char *url, const char *ca, unsigned step_s);
 void link_done(struct ldap_link *l);
 /* These return LDAP's result code. A bind without a password is refused: it would be anonymous. */
 int link_bind(struct ldap_link *l, const char *dn, const char *password);

@@ -112,13 +112,16 @@ static Hv__LoginResult *do_password_job(const Hv__LoginJob *job)
 
 	signal(SIGPIPE, SIG_IGN); /* a server may close its connection */
 	if (job->directory && form)
-		directory_ask(job->directory, form->user, NULL, result);
+		directory_ask(job->directory, form->user, NULL, NULL, result);
+	else if (job->directory && *job->group)
+		directory_ask_primary(job->directory, job->group, result);
 	else if (job->directory)
 		directory_check(job->directory, result);
 	else if (!form || !job->credentials)
 		form_read(job->body, result);
 	else if (job->credentials->directory)
-		directory_ask(job->credentials->directory, form->user, form->password, result);
+		directory_ask(job->credentials->directory, form->user, form->password,
+			      job->counted_name, result);
 	else
 		user_check(job, result);
 	return result;

@@ -2,11 +2,9 @@
 #include "api/login/totp.h"
 
 #include "api/login/flow.h"
-#include "base/access_token.h"
 #include "cli/login/password.h"
 #include "resource/state/login_user.h"
 
-#include <ctype.h>
 #include <nettle/hmac.h>
 #include <nettle/memops.h>
 
@@ -50,20 +48,9 @@ static char *code_at(const uint8_t key[KEY_BYTES], uint64_t step)
 	return hv_xasprintf("%06u", (number & 0x7fffffff) % 1000000);
 }
 
-static char *plain(const char *code)
-{
-	char *text = hv_xstrdup(code), *to = text;
-
-	for (; *code; code++)
-		if (*code != ' ' && *code != '-')
-			*to++ = (char)tolower((unsigned char)*code);
-	*to = '\0';
-	return text;
-}
-
 uint64_t totp_step_of(const char *secret, const char *code, uint64_t date_ms)
 {
-	_cleanup_free_ char *given = plain(code);
+	_cleanup_free_ char *given = code_plain(code);
 	uint64_t now = date_ms / TOTP_STEP_MS, found = 0;
 	uint8_t key[KEY_BYTES] = {0};
 
@@ -91,16 +78,9 @@ char *totp_uri(const char *secret, const char *user, const char *site)
 	return buffer_take(&uri);
 }
 
-char *recovery_hash(const char *code)
-{
-	_cleanup_free_ char *given = plain(code);
-
-	return access_token_hash(given);
-}
-
 unsigned recovery_number_of(const char *hashes, const char *code)
 {
-	_cleanup_free_ char *hash = recovery_hash(code);
+	_cleanup_free_ char *hash = random_code_hash(code);
 
 	for (size_t i = 0; i < strlen(hashes) / ACCESS_HASH_LEN; i++)
 		if (memeql_sec(hashes + i * ACCESS_HASH_LEN, hash, ACCESS_HASH_LEN))

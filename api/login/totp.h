@@ -14,8 +14,6 @@ uint64_t totp_step_of(const char *secret, const char *code, uint64_t date_ms);
 /* For an app: otpauth://totp/... The caller frees, also below. */
 char *totp_uri(const char *secret, const char *user, const char *site);
 
-/* Ignores capitals, spaces and dashes. A code is random, so a slow hash would add nothing. */
-char *recovery_hash(const char *code);
 /* Which of the joined hashes is the code's, from 1. 0: none. */
 unsigned recovery_number_of(const char *hashes, const char *code);
 

@@ -54,7 +54,7 @@ static void add_recovery_codes(Hv__LoginResult *result)
 	struct buffer hashes = {0};
 
 	for (size_t i = 0; i < RECOVERY_CODES; i++) {
-		_cleanup_free_ char *code = password_random(), *hash = recovery_hash(code);
+		_cleanup_free_ char *code = password_random(), *hash = random_code_hash(code);
 
 		json_array_append_new(codes, json_string(code));
 		buffer_printf(&hashes, "%s", hash);
@@ -69,7 +69,7 @@ static bool enrol(const Hv__LoginJob *job, Hv__LoginResult *result)
 	const Hv__LoginForm *form = job->form;
 	Hv__AccessLoginAdd *login = result->login;
 
-	if (job->credentials->user->second_factor)
+	if (job->credentials->user && job->credentials->user->second_factor)
 		return login_refuse(result, HV_REFUSED, "remove that first",
 				    "%s has a second factor already", form->user);
 	login->code_step = totp_step_of(form->new_secret, form->code, job->credentials->date_ms);
@@ -77,6 +77,11 @@ static bool enrol(const Hv__LoginJob *job, Hv__LoginResult *result)
 		return login_refuse(result, HV_BAD_INPUT,
 				    "compare the clocks of the device and the hosts",
 				    "the code does not fit the new secret");
+	if (*form->setup_code) {
+		login->right_setup_code =
+		    recovery_number_of(job->credentials->setup_hash, form->setup_code) == 1;
+		login->wrong_code = !login->right_setup_code;
+	}
 	login->change->second_factor = true;
 	login->change->totp_secret = hv_xstrdup(form->new_secret);
 	add_recovery_codes(result);
@@ -110,22 +115,26 @@ void user_check(const Hv__LoginJob *job, Hv__LoginResult *result)
 {
 	const Hv__LoginUser *user = job->credentials->user;
 	const Hv__LoginForm *form = job->form;
+	bool has_factor = user && user->second_factor;
 	Hv__AccessLoginAdd *login;
 
 	if (strcmp(form->second_factor, "offer") == 0) {
 		offer_secret(job, result);
 		return;
 	}
-	if (!password_matches(form->password, user ? user->password_hash : "") || !user) {
+	if (!job->password_is_right &&
+	    (!password_matches(form->password, user ? user->password_hash : "") || !user)) {
 		login_refuse_password(result);
 		return;
 	}
 	message_set(&result->user, form->user);
-	result->needs_code = user->second_factor && !*form->code;
-	if (result->needs_code)
+	result->needs_code = has_factor && !*form->code;
+	result->needs_setup = !has_factor && job->credentials->factor_required &&
+			      strcmp(form->second_factor, "on") != 0;
+	if (result->needs_code || result->needs_setup)
 		return;
 	result->login = login = MESSAGE_NEW(access_login_add);
-	if (user->second_factor) {
+	if (has_factor) {
 		login->code_step =
 		    totp_step_of(user->totp_secret, form->code, job->credentials->date_ms);
 		login->recovery_code = recovery_number_of(user->recovery_hashes, form->code);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* user.h - checks the password and the code of a user of the cluster, and prepares the user's changes. */
+/* user.h - checks the password of a user of the cluster and anybody's codes, and prepares the user's changes. */
 #ifndef HV_API_LOGIN_USER_H
 #define HV_API_LOGIN_USER_H
 

@@ -65,15 +65,28 @@ static bool send_command(struct call *call, Hv__Command *command)
 	return r != NULL;
 }
 
-Hv__ControlResponse *login_ask_credentials(struct call *call, const char *user)
+Hv__ControlResponse *login_ask_credentials(struct call *call, const char *user,
+					   Hv__AccessLoginAdd *found)
 {
 	Hv__AccessCredentialsRequest body = HV__ACCESS_CREDENTIALS_REQUEST__INIT;
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
 
 	body.name = (char *)user;
+	body.found = found;
 	request.body_case = HV__CONTROL_REQUEST__BODY_ACCESS_CREDENTIALS;
 	request.access_credentials = &body;
 	return ask(call, &request);
+}
+
+void login_name_user(Hv__AccessLoginAdd *add, const Hv__LoginResult *result)
+{
+	add->name = result->user;
+	add->groups = result->groups;
+	add->n_groups = result->n_groups;
+	add->no_groups = result->warning;
+	add->entry_id = result->entry_id;
+	add->aliases = result->aliases;
+	add->n_aliases = result->n_aliases;
 }
 
 bool login_add(struct call *call, const Hv__LoginResult *result, Hv__AccessLoginAdd add)
@@ -81,10 +94,7 @@ bool login_add(struct call *call, const Hv__LoginResult *result, Hv__AccessLogin
 	_cleanup_free_ char *token = access_token_new(), *hash = access_token_hash(token);
 	Hv__Command command = HV__COMMAND__INIT;
 
-	add.name = result->user;
-	add.groups = result->groups;
-	add.n_groups = result->n_groups;
-	add.no_groups = result->warning;
+	login_name_user(&add, result);
 	add.hash = hash;
 	command.body_case = HV__COMMAND__BODY_ACCESS_LOGIN_ADD;
 	command.access_login_add = &add;
@@ -141,7 +151,7 @@ static void finish(struct call *call, const Hv__AccessProviderResponse *now)
 
 static void offer(struct call *call, const Hv__LoginProvider *provider)
 {
-	_cleanup_response_ Hv__ControlResponse *r = login_ask_credentials(call, "");
+	_cleanup_response_ Hv__ControlResponse *r = login_ask_credentials(call, "", NULL);
 	json_auto_t *answer = json_pack("{so}", "title", json_text(provider->title));
 
 	if (!r)
@@ -195,19 +205,19 @@ static void answer_stranger(struct call *call)
 		finish(call, r->access_provider);
 }
 
-/*
- * A place is a lock on one byte. hvcluster-api counts only the calls whose clients still wait, and
- * the others must not use up the workers, or root's connections to clusterd.
- */
-static bool take_place(int fd)
+bool login_take_place(int fd, int places)
 {
-	for (int i = 0; i < 2 * API_LOGIN_CALLS_MAX; i++)
+	for (int i = 0; i < places; i++)
 		if (fcntl(fd, F_SETLK,
 			  &(struct flock){.l_type = F_WRLCK, .l_start = i, .l_len = 1}) == 0)
 			return true;
 	return false;
 }
 
+/*
+ * hvcluster-api counts only the calls whose clients still wait, and the others must not use up the
+ * workers, or root's connections to clusterd.
+ */
 void login_answer(struct call *call)
 {
 	bool ends = call->request->login == HV__LOGIN_STEP__LOGIN_END;
@@ -216,7 +226,7 @@ void login_answer(struct call *call)
 
 	if (refusal)
 		call_answer_error(call, 0, refusal);
-	else if (places < 0 || !take_place(places))
+	else if (places < 0 || !login_take_place(places, 2 * API_LOGIN_CALLS_MAX))
 		call_refuse(call, 0, HV_TRY_AGAIN, "the same again in a moment",
 			    "this host has too many logins in progress");
 	else if (ends)

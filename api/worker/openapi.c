@@ -416,7 +416,7 @@ static void add_login_operations(json_t *paths)
 	     "directory, if they exist"},
 	    {"POST", "/v1/login/password", "login password", "user",
 	     "for the page: log in by a JSON object with user, password, and perhaps code and "
-	     "source; sets a cookie"},
+	     "source; sets a cookie, or answers needs_code or needs_setup"},
 	    {"POST", "/v1/login", "login begin", "url",
 	     "for the page: where the browser logs in; sets a cookie"},
 	    {"POST", "/v1/login/finish", "login finish", "user",

@@ -44,6 +44,7 @@ static const struct noun nouns[] = {
 	{"access provider", .path = "login-provider"},
 	{"access directory", .path = "login-directory"},
 	{"access user", .path = "users", "user", "users", "name"},
+	{"access factor", .path = "second-factors", "who", "users", "id"},
 	{"access token", .path = "tokens", "access_token", "tokens", "name", .elements = true},
 	{"settings", .path = "settings", "key"},
 };

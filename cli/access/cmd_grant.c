@@ -2,6 +2,7 @@
 /* hvcluster access grant add|remove, and access explain */
 #include "base/text.h"
 #include "cli/dry_run.h"
+#include "cli/login/lookup.h"
 #include "cli/parse/commands.h"
 #include "cli/output/format.h"
 #include "cli/access/permitted.h"
@@ -61,6 +62,8 @@ enum hv_rc cmd_access_grant(struct cli *cli)
 		return cli_fail(cli, HV_BAD_INPUT, "hvcluster help access grant add",
 				"a role is viewer, operator, owner or administrator");
 	rc = grant_scope_check(cli);
+	if (rc == HV_OK && *role)
+		lookup_warn_of_primary_group(cli, cli->args[0]);
 	if (rc != HV_OK || !o->granted_vms.count)
 		return rc == HV_OK ? send_grant(cli, role, "") : rc;
 	cli->json_held = json_array();

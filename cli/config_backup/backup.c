@@ -15,6 +15,7 @@
 #include "resource/state/boot_certificate.h"
 #include "resource/state/disk_array.h"
 #include "resource/state/firewall.h"
+#include "resource/state/login.h"
 #include "resource/state/login_directory.h"
 #include "resource/state/login_user.h"
 #include "resource/state/network.h"
@@ -282,6 +283,16 @@ Hv__Command *backup_user(const struct login_user *u)
 	return cmd;
 }
 
+Hv__Command *backup_factor(const struct login_user *entry)
+{
+	Hv__Command *cmd = command_new(HV__COMMAND__BODY_ACCESS_FACTOR_SET);
+
+	cmd->access_factor_set->who = login_user_who(SOURCE_LDAP, entry->note);
+	cmd->access_factor_set->entry_id = hv_xstrdup(entry->name);
+	cmd->access_factor_set->restored = login_user_message(entry);
+	return cmd;
+}
+
 Hv__Command *backup_directory(const struct login_directory *d)
 {
 	Hv__Command *cmd = command_new(HV__COMMAND__BODY_ACCESS_DIRECTORY_SET);
@@ -476,6 +487,9 @@ static void add_rights(Hv__Backup *b, const struct cluster *c)
 
 	for (size_t i = 0; i < api->n_users; i++)
 		APPEND(b, commands, backup_user(&api->users[i]));
+	for (size_t i = 0; i < api->n_entries; i++)
+		if (api->entries[i].second_factor)
+			APPEND(b, commands, backup_factor(&api->entries[i]));
 	if (api->directory.base)
 		APPEND(b, commands, backup_directory(&api->directory));
 	for (size_t i = 0; i < all->n_items; i++)

@@ -38,6 +38,8 @@ Hv__Command *backup_project(const struct cluster *c, const struct project *p);
 Hv__Command *backup_grant(const struct grant *g);
 struct login_user;
 Hv__Command *backup_user(const struct login_user *u);
+/* The second factor of a user of the directory. */
+Hv__Command *backup_factor(const struct login_user *entry);
 struct login_directory;
 Hv__Command *backup_directory(const struct login_directory *d);
 Hv__Command *backup_of_job(const struct cluster *c, const struct backup_job *job);

@@ -13,6 +13,7 @@
 #include "resource/state/boot_certificate.h"
 #include "resource/state/disk_array.h"
 #include "resource/state/login_directory.h"
+#include "resource/state/login_factor.h"
 #include "resource/state/login_user.h"
 #include "resource/state/network.h"
 #include "resource/controller/replica/stranger.h"
@@ -93,6 +94,9 @@ static bool is_about_rights(const Hv__Command *cmd)
 		return login_user_name_valid(cmd->access_user_add->name) &&
 		       !login_user_fault(cmd->access_user_add->user) &&
 		       !*cmd->access_user_add->role;
+	if (cmd->body_case == HV__COMMAND__BODY_ACCESS_FACTOR_SET)
+		return !factor_set_fault(cmd->access_factor_set) &&
+		       *cmd->access_factor_set->entry_id && cmd->access_factor_set->restored;
 	if (cmd->body_case == HV__COMMAND__BODY_ACCESS_DIRECTORY_SET)
 		return !login_directory_fault(cmd->access_directory_set->directory);
 	if (cmd->body_case == HV__COMMAND__BODY_PROJECT_SET)

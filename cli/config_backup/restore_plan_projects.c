@@ -178,6 +178,18 @@ static void plan_user(struct planner *p, Hv__Command *cmd)
 		       add->user->second_factor ? " and the recovery codes" : "");
 }
 
+static void plan_factor(struct planner *p, Hv__Command *cmd)
+{
+	const Hv__AccessFactorSet *set = cmd->access_factor_set;
+	const struct login_user *present = login_entry_find(cluster_api(p->c), set->entry_id);
+	struct restore_step *step = step_new(p, cmd, hv_xasprintf("second factor of %s", set->who));
+
+	if (present)
+		compare(step, backup_factor(present));
+	else
+		decide(step, RESTORE_ADD, "with the recovery codes of that time");
+}
+
 static void plan_directory(struct planner *p, Hv__Command *cmd)
 {
 	const struct login_directory *present = &cluster_api(p->c)->directory;
@@ -224,6 +236,8 @@ void restore_plan_rights(struct planner *p, Hv__Command *cmd)
 		plan_grant(p, cmd);
 	else if (cmd->body_case == HV__COMMAND__BODY_ACCESS_USER_ADD && all)
 		plan_user(p, cmd);
+	else if (cmd->body_case == HV__COMMAND__BODY_ACCESS_FACTOR_SET && all)
+		plan_factor(p, cmd);
 	else if (cmd->body_case == HV__COMMAND__BODY_ACCESS_DIRECTORY_SET && all)
 		plan_directory(p, cmd);
 }

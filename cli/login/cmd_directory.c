@@ -4,7 +4,7 @@
 #include "cli/dry_run.h"
 #include "cli/output/format.h"
 #include "cli/login/given.h"
-#include "cli/login/job.h"
+#include "cli/login/lookup.h"
 #include "cli/output/notice.h"
 #include "cli/output/show.h"
 #include "cli/stored.h"
@@ -15,37 +15,13 @@
 #include <jansson.h>
 
 #define HINT "hvcluster help access directory set"
+#define CATALOG_PORT 3268
+#define CATALOG_TLS_PORT 3269
 #define SHOW_HINT "hvcluster access directory show"
 
 static enum hv_rc ask(struct cli *cli, Hv__ControlResponse **ret)
 {
 	return cli_ask_typed(cli, HV__CONTROL_REQUEST__BODY_ACCESS_DIRECTORY, ret);
-}
-
-static enum hv_rc ask_with_password(struct cli *cli, Hv__ControlResponse **ret)
-{
-	Hv__AccessCredentialsRequest body = HV__ACCESS_CREDENTIALS_REQUEST__INIT;
-	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
-
-	request.body_case = HV__CONTROL_REQUEST__BODY_ACCESS_CREDENTIALS;
-	request.access_credentials = &body;
-	return cli_ask(cli, &request, HV__CONTROL_RESPONSE__BODY_ACCESS_CREDENTIALS, ret);
-}
-
-/* `form` may be NULL. The caller frees *ret, also after a failure. */
-static enum hv_rc ask_servers(struct cli *cli, Hv__LoginDirectory *d, Hv__LoginForm *form,
-			      Hv__LoginResult **ret)
-{
-	Hv__LoginJob job = HV__LOGIN_JOB__INIT;
-	const Hv__LoginResult *r;
-
-	job.directory = d;
-	job.form = form;
-	r = *ret = login_job_run(&job, -1);
-	if (r->rc == HV_OK)
-		return HV_OK;
-	return cli_fail(cli, (enum hv_rc)r->rc, r->rc == HV_TRY_AGAIN ? SHOW_HINT : r->hint, "%s",
-			r->text);
 }
 
 /* ---- show and lookup */
@@ -68,6 +44,10 @@ static void print_settings(const struct out *out, const Hv__AccessDirectoryRespo
 	out_printf(out, PLAIN, "  user attribute  %s\n",
 		   *d->user_attribute ? d->user_attribute : "auto");
 	out_printf(out, PLAIN, "  user filter     %s\n", *d->user_filter ? d->user_filter : "none");
+	if (strcmp(d->kind, DIRECTORY_AD) == 0)
+		out_printf(out, PLAIN, "  primary group   %s\n",
+			   d->primary_group ? "counts" : "does not count");
+	out_printf(out, PLAIN, "  server timeout  %u s\n", login_directory_timeout_s(d));
 	out_printf(out, PLAIN, "  logins          %u, each for %s\n", now->logins,
 		   format_duration(span, d->valid_s * 1000ULL));
 	out_printf(out, now->grants ? PLAIN : YELLOW,
@@ -93,10 +73,20 @@ static void show_found(struct cli *cli, const Hv__ControlResponse *now,
 		       const Hv__LoginResult *found)
 {
 	_cleanup_free_ char *user = login_user_who(SOURCE_LDAP, found->user);
-	json_auto_t *groups = json_array(), *states = json_array();
+	_cleanup_free_ char *primary = *found->primary_group
+					   ? login_group_who(SOURCE_LDAP, found->primary_group)
+					   : hv_xstrdup("");
+	json_auto_t *groups = json_array(), *states = json_array(), *aliases = json_array();
 
 	if (!cli->options.json)
 		out_printf(&cli->out, BOLD, "%s\n", user);
+	for (size_t i = 0; i < found->n_aliases; i++) {
+		_cleanup_free_ char *alias = login_user_who(SOURCE_LDAP, found->aliases[i]);
+
+		json_array_append_new(aliases, json_text(alias));
+		if (!cli->options.json)
+			out_printf(&cli->out, BOLD, "%s\n", alias);
+	}
 	for (size_t i = 0; i < found->n_groups; i++) {
 		_cleanup_free_ char *group = login_group_who(SOURCE_LDAP, found->groups[i]);
 
@@ -108,10 +98,16 @@ static void show_found(struct cli *cli, const Hv__ControlResponse *now,
 		json_array_append_new(states, json_text(found->account_states[i]->name));
 		cli_notice(cli, NOTICE_NO_LOGIN, "%s", found->account_states[i]->value);
 	}
+	if (*primary && !now->access_credentials->directory->primary_group)
+		cli_notice(cli, NOTICE_UNDERSTOOD,
+			   "the primary group %s counts only after " QUOTED_CMD(
+			       "hvcluster access directory set --primary-group on"),
+			   found->primary_group);
 	if (cli->options.json)
 		json_show(cli, now,
-			  json_pack("{so sO sO}", "user", json_text(user), "groups", groups,
-				    "account_states", states),
+			  json_pack("{so sO sO ss sO so}", "user", json_text(user), "groups",
+				    groups, "account_states", states, "id", found->entry_id,
+				    "aliases", aliases, "primary_group", json_text(primary)),
 			  false);
 }
 
@@ -119,19 +115,8 @@ enum hv_rc cmd_access_directory_lookup(struct cli *cli)
 {
 	_cleanup_response_ Hv__ControlResponse *now = NULL;
 	_cleanup_message_ Hv__LoginResult *found = NULL;
-	Hv__LoginForm form = HV__LOGIN_FORM__INIT;
-	enum hv_rc rc;
+	enum hv_rc rc = lookup_user(cli, cli->args[0], &now, &found);
 
-	form.user = (char *)cli->args[0];
-	if (!login_name_valid(form.user))
-		return cli_fail(cli, HV_BAD_INPUT, NULL,
-				"a user's name is one line of 1 to 255 bytes");
-	rc = ask_with_password(cli, &now);
-	if (rc != HV_OK)
-		return rc;
-	if (!now->access_credentials->directory)
-		return cli_fail(cli, HV_NOT_FOUND, HINT, "the cluster has no directory");
-	rc = ask_servers(cli, now->access_credentials->directory, &form, &found);
 	if (rc == HV_OK)
 		show_found(cli, now, found);
 	return rc;
@@ -159,13 +144,18 @@ static void take_options(const struct options *o, Hv__LoginDirectory *d)
 	given_text(&d->title, o->login_title, "");
 	if (o->given[OPT_LOGIN_VALID])
 		d->valid_s = o->valid_s;
+	if (o->primary_group || strcmp(d->kind, DIRECTORY_AD) != 0)
+		d->primary_group = o->primary_group && strcmp(o->primary_group, "on") == 0;
+	if (o->given[OPT_SERVER_TIMEOUT])
+		d->timeout_s =
+		    o->server_timeout_s == DIRECTORY_TIMEOUT_DEFAULT_S ? 0 : o->server_timeout_s;
 }
 
 /* The check needs the password that the command leaves as it is. */
 static enum hv_rc fetch_password(struct cli *cli, Hv__LoginDirectory *d)
 {
 	_cleanup_response_ Hv__ControlResponse *now = NULL;
-	enum hv_rc rc = ask_with_password(cli, &now);
+	enum hv_rc rc = lookup_settings(cli, &now);
 	const Hv__LoginDirectory *former = rc == HV_OK ? now->access_credentials->directory : NULL;
 
 	if (rc != HV_OK)
@@ -211,6 +201,24 @@ static void warn_of_grants(struct cli *cli, const Hv__AccessDirectoryResponse *b
 			   before->grants);
 }
 
+static void warn_of_catalog(struct cli *cli, const Hv__LoginDirectory *d)
+{
+	for (size_t i = 0; i < d->n_urls; i++) {
+		const char *port = strrchr(d->urls[i], ':');
+		unsigned long number = strtoul(port + 1, NULL, 10);
+
+		if (number != CATALOG_PORT && number != CATALOG_TLS_PORT)
+			continue;
+		cli_notice(
+		    cli, NOTICE_COMMAND_WARNING,
+		    "%s is a global catalog, and grants name no domain: a group of any domain "
+		    "below %s gets the grants of its namesakes. Choose a " OPT(
+			"--group-base") " that contains no other domain",
+		    d->urls[i], *d->group_base ? d->group_base : d->base_dn);
+		return;
+	}
+}
+
 enum hv_rc cmd_access_directory_set(struct cli *cli)
 {
 	_cleanup_message_ Hv__AccessDirectorySet *set = MESSAGE_NEW(access_directory_set);
@@ -225,8 +233,10 @@ enum hv_rc cmd_access_directory_set(struct cli *cli)
 		return rc;
 	set->directory = message_copy(&before->access_directory->directory->base);
 	rc = make_change(cli, set);
-	if (rc == HV_OK)
-		rc = ask_servers(cli, set->directory, NULL, &checked);
+	if (rc != HV_OK)
+		return rc;
+	checked = lookup_run(set->directory, NULL);
+	rc = lookup_report(cli, checked);
 	if (rc != HV_OK)
 		return rc;
 	if (set->keeps_secret)
@@ -237,6 +247,8 @@ enum hv_rc cmd_access_directory_set(struct cli *cli)
 			 &(struct request_words){"directory", "set", SHOW_HINT, NULL, NULL});
 	if (dry_run_go_on(rc) == HV_OK && *checked->warning)
 		cli_notice(cli, NOTICE_COMMAND_WARNING, "%s", checked->warning);
+	if (dry_run_go_on(rc) == HV_OK)
+		warn_of_catalog(cli, set->directory);
 	if (dry_run_go_on(rc) == HV_OK &&
 	    !login_directory_keeps_names(before->access_directory->directory, set->directory))
 		warn_of_grants(cli, before->access_directory);

@@ -4,6 +4,7 @@
 #include "base/child.h"
 #include "proto/message.h"
 #include "proto/rc.h"
+#include "resource/state/login_directory.h"
 
 #include <poll.h>
 #include <string.h>
@@ -11,6 +12,7 @@
 
 #define PROGRAM "api-login"
 #define START_MS 5000
+#define DIRECTORY_STEPS 5 /* so many requests' time limits make that of a whole job */
 
 /* Beside api-runner, where it is installed, or in PATH. */
 static char *program_path(void)
@@ -51,9 +53,18 @@ static Hv__LoginResult *failure_of(const struct child_result *end, const char *a
 	return result;
 }
 
+static unsigned time_limit_ms(const Hv__LoginDirectory *d)
+{
+	unsigned usual_ms = LOGIN_PROVIDER_MS + START_MS;
+	unsigned own_ms = d ? DIRECTORY_STEPS * login_directory_timeout_s(d) * 1000 : 0;
+
+	return own_ms > usual_ms ? own_ms : usual_ms;
+}
+
 Hv__LoginResult *login_job_run(const Hv__LoginJob *job, int caller)
 {
-	bool asks_directory = job->directory || (job->credentials && job->credentials->directory);
+	const Hv__LoginDirectory *directory =
+	    job->credentials ? job->credentials->directory : job->directory;
 	ProtobufCBinaryData input = message_pack(&job->base);
 	_cleanup_free_ char *program = program_path();
 	_cleanup_child_ struct child *child =
@@ -63,7 +74,7 @@ Hv__LoginResult *login_job_run(const Hv__LoginJob *job, int caller)
 					     .out = CHILD_KEEP,
 					     .err = CHILD_NOTHING,
 					     .output_max = LOGIN_MESSAGE_MAX,
-					     .timeout_ms = LOGIN_PROVIDER_MS + START_MS});
+					     .timeout_ms = time_limit_ms(directory)});
 	const struct child_result *end = wait_for(child, caller);
 	Hv__LoginResult *result = NULL;
 
@@ -72,7 +83,7 @@ Hv__LoginResult *login_job_run(const Hv__LoginJob *job, int caller)
 		result =
 		    hv__login_result__unpack(NULL, end->output_len, (const uint8_t *)end->output);
 	return result ? result
-		      : failure_of(end, job->provider	 ? "the login provider"
-					: asks_directory ? "the directory"
-							 : PROGRAM);
+		      : failure_of(end, job->provider ? "the login provider"
+					: directory   ? "the directory"
+						      : PROGRAM);
 }

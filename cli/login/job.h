@@ -6,6 +6,7 @@
 #include "proto/api.pb-c.h"
 
 #define LOGIN_PROVIDER_MS 10000 /* for all requests of a job */
+#define LOGIN_WRONG_TEXT "the user name or the password is wrong"
 #define LOGIN_MESSAGE_MAX (256 << 10)
 
 /* Gives up when the peer of the socket `caller` leaves; -1: none. Never NULL; the caller frees. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/login/password.h"
 
+#include "base/access_token.h"
 #include "base/text.h"
 #include "base/utf8.h"
 
@@ -75,4 +76,22 @@ char *password_random(void)
 	for (char *at = digits; *at; at++)
 		*at = (char)tolower((unsigned char)*at);
 	return hv_xasprintf("%.4s-%.4s-%.4s-%.4s", digits, digits + 4, digits + 8, digits + 12);
+}
+
+char *code_plain(const char *code)
+{
+	char *text = hv_xstrdup(code), *to = text;
+
+	for (; *code; code++)
+		if (*code != ' ' && *code != '-')
+			*to++ = (char)tolower((unsigned char)*code);
+	*to = '\0';
+	return text;
+}
+
+char *random_code_hash(const char *code)
+{
+	_cleanup_free_ char *given = code_plain(code);
+
+	return access_token_hash(given);
 }

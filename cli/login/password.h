@@ -22,5 +22,9 @@ bool password_matches(const char *password, const char *hash);
 char *random_base32(size_t count);
 /* 80 random bits that are easy to type: "k3vq-7dxm-2rta-wz5e". */
 char *password_random(void);
+/* A typed code without capitals, spaces and dashes. */
+char *code_plain(const char *code);
+/* Of a recovery code or a setup code. It is random, so a slow hash would add nothing. */
+char *random_code_hash(const char *code);
 
 #endif

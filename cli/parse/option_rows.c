@@ -927,6 +927,12 @@ const struct option_row option_rows[N_OPTIONS] = {
 		"the attribute that names a user (default: uid, or sAMAccountName for ad)"},
 	[OPT_USER_FILTER] = {"user-filter", 0, TEXT, FIELD(user_filter), 0, 0, "TEXT|none",
 		"only users who match this LDAP filter can log in"},
+	[OPT_PRIMARY_GROUP] = {"primary-group", 0, TEXT, FIELD(primary_group), 0, 0, "on|off",
+		"a user's primary group in Active Directory, usually Domain Users, counts for grants (default: off)"},
+	[OPT_SERVER_TIMEOUT] = {"server-timeout", 0, U32, FIELD(server_timeout_s), 1, 30, "TIME",
+		"how long a server may take for each request (default 3s); a whole login may take five times as long"},
+	[OPT_SETUP_CODE_VALID] = {"valid", 0, U32, FIELD(valid_s), 1, 2592000, "TIME",
+		"the setup code expires after this time (default 3d)"},
 	[OPT_DIRECTORY_TITLE] = {"title", 0, TEXT, FIELD(login_title), 0, 0, "TEXT",
 		"the directory's name on the login screen (default: LDAP, or Active Directory)"},
 

@@ -475,6 +475,9 @@ enum option_id {
 	OPT_BIND_PASSWORD,
 	OPT_USER_ATTRIBUTE,
 	OPT_USER_FILTER,
+	OPT_PRIMARY_GROUP,
+	OPT_SERVER_TIMEOUT,
+	OPT_SETUP_CODE_VALID,
 	OPT_DIRECTORY_TITLE,
 	OPT_MACS,
 	OPT_ORIGIN,
@@ -623,7 +626,8 @@ struct options {
 	const char *issuer, *client_id, *client_secret_file, *user_claim, *groups_claim, *scopes;
 	const char *login_title;
 	const char *login_note, *directory_kind, *directory_base, *group_base, *bind_dn;
-	const char *user_attribute, *user_filter;
+	const char *user_attribute, *user_filter, *primary_group;
+	uint32_t server_timeout_s;
 	bool login_disable, login_enable, no_second_factor;
 	struct option_list directory_urls;
 	struct option_list names, macs;

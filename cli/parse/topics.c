@@ -20,7 +20,7 @@ const struct topic command_topics[] = {
 
 /* cockpit/settings/words.js has these topics, too. */
 const struct topic setting_topics[] = {
-    {"Access", "viewers, operators, guest_admins, project_, confirm_"},
+    {"Access", "viewers, operators, guest_admins, second_factor, project_, confirm_"},
     {"Incidents", "incident_"},
     {"Storage and backups",
      "vm_, storage_, nfs_, uplink_, disk_, trash_, snapshot_, copy_, last_round_, backup_"},

@@ -17,13 +17,26 @@ COMMAND("access", "user set", "USER", "reset a user's password or second factor,
 	SENDS_COMMAND(ACCESS_USER_SET), cmd_access_user_set, ANSWER(json_accepted))
 COMMAND("access", "user remove", "USER", "remove a user, with the user's logins and grants",
 	NULL, 1, 1, OPTIONS(SHOWS), SENDS_COMMAND(ACCESS_USER_REMOVE), cmd_access_user_remove, ANSWER(json_accepted))
+COMMAND("access", "factor list", "", "who has a second factor or a setup code",
+	"It lists all users of the cluster, and those users of the directory who have one of the two.\n"
+	"'hvcluster settings set second_factor=ROLE' requires a second factor of that role and the higher ones.",
+	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(ACCESS_FACTOR_LIST), cmd_access_factor_list, ANSWER(access_factor_list_response))
+COMMAND("access", "factor setup-code", "WHO", "print a one-time code with which a user sets up a second factor",
+	"Where a second factor is required, the password alone is not enough to set one up. WHO is local:NAME or\n"
+	"ldap-user:NAME. A new code replaces the user's former one, and ends the wait after wrong codes.\n\n"
+	"  hvcluster access factor setup-code ldap-user:alice",
+	1, 1, OPTIONS(SHOWS, OPT_SETUP_CODE_VALID), SENDS_COMMAND(ACCESS_FACTOR_SET), cmd_access_factor_setup_code, ANSWER(json_setup_code))
+COMMAND("access", "factor reset", "WHO", "remove a user's second factor, recovery codes and setup code",
+	"Removing a second factor ends the user's logins. WHO is local:NAME, ldap-user:NAME, or an ID of 'access factor list'.\n"
+	"The command also works while the directory is down.",
+	1, 1, OPTIONS(SHOWS), SENDS_COMMAND(ACCESS_FACTOR_SET), cmd_access_factor_reset, ANSWER(json_accepted))
 COMMAND("access", "directory set", "", "let the users of Active Directory or LDAP log in to the web page",
 	"The command tries each server. All connections use TLS, and check the server's certificate and name. Settings that\n"
 	"are not named stay as they were. Grants name users and groups as ldap-user:NAME and ldap-group:NAME.\n\n"
 	"  hvcluster access directory set --kind ad --url ldaps://dc1.example.org --base dc=example,dc=org \\\n"
 	"      --bind-dn hvcluster@example.org --bind-password-file - --ca-file ca.pem",
 	0, 0, OPTIONS(SHOWS, OPT_DIRECTORY_URLS, OPT_DIRECTORY_KIND, OPT_DIRECTORY_BASE, OPT_GROUP_BASE, OPT_BIND_DN, OPT_BIND_PASSWORD,
-		      OPT_CA_FILE, OPT_USER_ATTRIBUTE, OPT_USER_FILTER, OPT_LOGIN_VALID, OPT_DIRECTORY_TITLE),
+		      OPT_CA_FILE, OPT_USER_ATTRIBUTE, OPT_USER_FILTER, OPT_PRIMARY_GROUP, OPT_SERVER_TIMEOUT, OPT_LOGIN_VALID, OPT_DIRECTORY_TITLE),
 	SENDS_COMMAND(ACCESS_DIRECTORY_SET), cmd_access_directory_set, ANSWER(json_accepted))
 COMMAND("access", "directory show", "", "the settings of the directory",
 	NULL, 0, 0, OPTIONS(SHOWS), SENDS_REQUEST(ACCESS_DIRECTORY), cmd_access_directory_show, ANSWER(access_directory_response))

@@ -81,6 +81,9 @@ static const char *variant_of(const Hv__Command *cmd)
 		return *cmd->grant_set->role ? "access grant add" : "access grant remove";
 	if (body == HV__COMMAND__BODY_ACCESS_LOGIN_ADD && cmd->access_login_add->n_fields)
 		return "access user set";
+	if (body == HV__COMMAND__BODY_ACCESS_FACTOR_SET && !cmd->access_factor_set->restored)
+		return cmd->access_factor_set->valid_s ? "access factor setup-code"
+						       : "access factor reset";
 	if (body == HV__COMMAND__BODY_BACKUP_RESTORE && cmd->backup_restore->recovery)
 		return "recover";
 	if (body == HV__COMMAND__BODY_BACKUP_UPKEEP)

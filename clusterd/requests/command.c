@@ -9,6 +9,7 @@
 #include "clusterd/requests/kind_verbs.h"
 #include "clusterd/requests/network_use.h"
 #include "clusterd/requests/prepare_drill.h"
+#include "clusterd/requests/prepare_login.h"
 #include "clusterd/requests/prepare_reboot.h"
 #include "clusterd/requests/prepare_replica.h"
 #include "clusterd/requests/prepare_setting.h"

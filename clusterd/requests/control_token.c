@@ -124,8 +124,9 @@ static struct token_client *remember(struct control *ctl, uint64_t client,
 	}
 	snprintf(own->hash, sizeof(own->hash), "%s", hash);
 	free(own->who);
-	own->who =
-	    token->user ? login_user_who(token->source, token->user) : hv_xstrdup(token->hash);
+	own->who = token->user ? login_user_who(token->source,
+						token->entry_id ? token->entry_id : token->user)
+			       : hv_xstrdup(token->hash);
 	all->alone_us = 0;
 	if (!all->timer)
 		qb_loop_timer_add(ctl->loop, QB_LOOP_LOW, LOOK_MS * QB_TIME_NS_IN_MSEC, ctl,

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/prepare_setting.h"
 
+#include "clusterd/requests/prepare_login.h"
 #include "resource/controller/fence/disk_witness.h"
 #include "resource/placement/copy_takeover.h"
 #include "resource/state/level.h"
+#include "resource/state/login_factor.h"
 #include "resource/state/migration_link.h"
 
 #include <stdlib.h>
@@ -198,6 +200,8 @@ enum hv_rc prepare_setting_set(const struct cluster *c, const Hv__SettingSet *se
 			       "until 'hvcluster settings set survive_zone=off'");
 	if (strcmp(set->key, DISK_WITNESS) == 0)
 		warn_of_witness(c, set->value, plan);
+	if (strcmp(set->key, FACTOR_SETTING) == 0 && gate_open(c, GATE_FACTORS))
+		warn_of_second_factor(c, set->value, plan);
 	warn_of_limit(c, set, plan);
 	warn_of_time_apart(c, set->key, number, plan);
 	return check_migration_network(c, set, plan);

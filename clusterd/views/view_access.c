@@ -6,15 +6,14 @@
 #include "resource/controller/calendar.h"
 #include "resource/state/api.h"
 #include "resource/state/login.h"
+#include "resource/state/login_factor.h"
 #include "resource/state/login_user.h"
 #include "resource/state/rights.h"
 
 static Hv__AccessTokenInfo *token_info(const struct view *v, const struct access_token *token)
 {
 	Hv__AccessTokenInfo *info = MESSAGE_NEW(access_token_info);
-	const struct login_user *own = token->user && token->source == SOURCE_LOCAL
-					   ? login_user_find(cluster_api(v->c), token->user)
-					   : NULL;
+	const struct login_user *own = login_account(cluster_api(v->c), token);
 	_cleanup_rights_ struct rights rights = {0};
 	uint64_t date_ms = calendar_date_ms(v->c, v->now_us);
 
@@ -27,6 +26,7 @@ static Hv__AccessTokenInfo *token_info(const struct view *v, const struct access
 	info->source = hv_xstrdup(token->user ? login_source_name(token->source) : "");
 	info->second_factor = own && own->second_factor;
 	info->recovery_codes = own ? login_user_recovery_codes(own) : 0;
+	info->factor_required = login_needs_factor(v->c, token);
 	info->guest_admin = token->guest_admin;
 	info->created_wall_ms = token->created_ms;
 	info->expires_wall_ms = token->expires_ms;

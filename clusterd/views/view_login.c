@@ -7,18 +7,23 @@
 #include "resource/state/api.h"
 #include "resource/state/login.h"
 #include "resource/state/login_directory.h"
+#include "resource/state/login_factor.h"
 #include "resource/state/login_user.h"
 #include "resource/state/rights.h"
+
+static bool is_usable(const struct view *v, const struct access_token *login)
+{
+	return !access_token_expired(login, calendar_date_ms(v->c, v->now_us)) &&
+	       !login_lacks_factor(v->c, login);
+}
 
 static uint32_t count_logins(const struct view *v, enum login_source source)
 {
 	const struct api *api = cluster_api(v->c);
-	uint64_t date_ms = calendar_date_ms(v->c, v->now_us);
 	uint32_t count = 0;
 
 	for (size_t i = 0; i < api->n_logins; i++)
-		count += api->logins[i].source == source &&
-			 !access_token_expired(&api->logins[i], date_ms);
+		count += api->logins[i].source == source && is_usable(v, &api->logins[i]);
 	return count;
 }
 
@@ -88,13 +93,19 @@ enum hv_rc view_access_credentials(const struct view *v, const Hv__AccessCredent
 {
 	Hv__AccessCredentialsResponse *to = MESSAGE_NEW(access_credentials_response);
 	const struct api *api = cluster_api(v->c);
-	const struct login_user *u = req ? login_user_find(api, req->name) : NULL;
+	const struct access_token user =
+	    req && req->found
+		? login_draft(SOURCE_LDAP, req->found)
+		: (struct access_token){.source = SOURCE_LOCAL, .user = req ? req->name : NULL};
+	const struct login_user *u = login_account(api, &user);
 
 	r->body_case = HV__CONTROL_RESPONSE__BODY_ACCESS_CREDENTIALS;
 	r->access_credentials = to;
 	to->has_users = api->n_users > 0;
 	to->date_ms = calendar_date_ms(v->c, v->now_us);
+	to->factor_required = login_needs_factor(v->c, &user);
 	if (u) {
+		to->setup_hash = hv_xstrdup(u->setup_hash);
 		to->user = login_user_message(u);
 		to->user_generation = u->generation;
 	}
@@ -140,6 +151,45 @@ enum hv_rc view_access_user_list(const struct view *v, const Hv__AccessUserListR
 	return HV_OK;
 }
 
+static Hv__AccessFactorInfo *factor_info(const struct view *v, enum login_source source,
+					 const struct login_user *u)
+{
+	Hv__AccessFactorInfo *info = MESSAGE_NEW(access_factor_info);
+
+	info->who = login_user_who(source, source == SOURCE_LOCAL ? u->name : u->note);
+	info->id = hv_xstrdup(source == SOURCE_LOCAL ? info->who : u->name);
+	info->second_factor = u->second_factor;
+	info->recovery_codes = login_user_recovery_codes(u);
+	info->by_setup_code = u->by_setup_code;
+	if (u->setup_expires_ms > calendar_date_ms(v->c, v->now_us))
+		info->code_expires_wall_ms = u->setup_expires_ms;
+	return info;
+}
+
+/* The ids ascend, because hexadecimal digits come before "local:". */
+enum hv_rc view_access_factor_list(const struct view *v, const Hv__AccessFactorListRequest *req,
+				   Hv__ControlResponse *r)
+{
+	Hv__AccessFactorListResponse *list = MESSAGE_NEW(access_factor_list_response);
+	struct view_budget budget = {.left = VIEW_BYTES};
+	const struct api *api = cluster_api(v->c);
+
+	r->body_case = HV__CONTROL_RESPONSE__BODY_ACCESS_FACTOR_LIST;
+	r->access_factor_list = list;
+	list->required = hv_xstrdup(cluster_setting(v->c, FACTOR_SETTING));
+	for (size_t i = 0; i < api->n_entries + api->n_users && !list->more; i++) {
+		_cleanup_message_ Hv__AccessFactorInfo *info =
+		    i < api->n_entries
+			? factor_info(v, SOURCE_LDAP, &api->entries[i])
+			: factor_info(v, SOURCE_LOCAL, &api->users[i - api->n_entries]);
+
+		if (strcmp(info->id, req ? req->after : "") > 0)
+			list->more =
+			    !view_add(&budget, &list->users, &list->n_users, steal_ptr(info));
+	}
+	return HV_OK;
+}
+
 static Hv__AccessLoginInfo *login_info(const struct access_token *login)
 {
 	Hv__AccessLoginInfo *info = MESSAGE_NEW(access_login_info);
@@ -160,13 +210,12 @@ enum hv_rc view_access_login_list(const struct view *v, const Hv__AccessLoginLis
 	Hv__AccessLoginListResponse *list = MESSAGE_NEW(access_login_list_response);
 	struct view_budget budget = {.left = VIEW_BYTES};
 	const struct api *api = cluster_api(v->c);
-	uint64_t date_ms = calendar_date_ms(v->c, v->now_us);
 
 	r->body_case = HV__CONTROL_RESPONSE__BODY_ACCESS_LOGIN_LIST;
 	r->access_login_list = list;
 	for (size_t i = 0; i < api->n_logins && !list->more; i++)
 		if (strcmp(api->logins[i].name, req ? req->after : "") > 0 &&
-		    !access_token_expired(&api->logins[i], date_ms))
+		    is_usable(v, &api->logins[i]))
 			list->more = !view_add(&budget, &list->logins, &list->n_logins,
 					       login_info(&api->logins[i]));
 	return HV_OK;

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Where users of the cluster change their own password and second factor. A change replaces the login, and so ends the page's
+// Where users change their own password and second factor. A change replaces the login, and so ends the page's
 // queries. That is why this is a screen of its own and no dialog: the recovery codes must stay until the user has them.
 import { h, redraw } from "../lib/dom.js";
 import { textField } from "../lib/form.js";
 import { count } from "../lib/format.js";
 import { alertBox, button, facts } from "../lib/widgets.js";
-import { CODE, FOCUSED, PASSWORD, failureBox, submitted } from "./login.js";
+import { CODE, FOCUSED, PASSWORD, failureBox, submitted } from "./credentials.js";
 
 /**
  * @typedef {object} Account
  * @property {RemoteSession} session
- * @property {RemoteUser} user
+ * @property {Pick<RemoteUser, "user" | "source" | "second_factor" | "factor_required" | "recovery_codes">} user
+ * @property {string} [password] of a user who cannot log in without setting a second factor up
  * @property {keyof TASKS | null} task
  * @property {PasswordAnswer} offer of a secret
  * @property {PasswordAnswer} answer to the task's form
@@ -32,14 +33,25 @@ let current = null;
 export function accountButton(session) {
     const { user } = session;
     const open = () => user && (current = { session, user, task: null, offer: {}, answer: {}, busy: false });
-    return user?.source === "local" && button("Account", open, "link");
+    return (user?.source === "local" || user?.source === "ldap") && button("Account", open, "link");
+}
+
+/**
+ * For a user whose password was right, and whose role requires a second factor.
+ * @param {RemoteSession} session @param {Record<string, string>} form
+ */
+export function setUpFactor(session, { user: name, source, password }) {
+    const user = { user: name, source, second_factor: false, factor_required: true, recovery_codes: 0 };
+    current = { session, user, password, task: null, offer: {}, answer: {}, busy: false };
+    begin(current, "on");
 }
 
 /** @param {Account} account @param {Account["task"]} task */
 async function begin(account, task) {
     Object.assign(account, { task, answer: {} });
     if (task !== "on" || account.offer.secret) return;
-    account.offer = await account.session.sendPassword({ user: account.user.user, second_factor: "offer" });
+    const { user, source } = account.user;
+    account.offer = await account.session.sendPassword({ user, source, second_factor: "offer" });
     account.answer = { error: account.offer.error };
     redraw();
 }
@@ -54,7 +66,9 @@ async function send(account, { again, ...form }) {
     if (account.task === "on") form.secret = account.offer.secret ?? "";
     if (account.task !== "password") form.second_factor = account.task ?? "";
     account.busy = true;
-    account.answer = await account.session.sendPassword({ user: account.user.user, ...form });
+    const { user, source } = account.user;
+    account.answer = await account.session.sendPassword({ user, source, password: account.password ?? "", ...form });
+    if (account.answer.needs_setup) location.reload();
     if (account.answer.needs_code) account.user = { ...account.user, second_factor: true };
     account.busy = false;
     redraw();
@@ -70,13 +84,16 @@ function qrView(rows) {
 }
 
 /** @param {Account} account */
-function taskFields({ task, user, offer }) {
+function taskFields({ task, user, offer, password }) {
+    const help = password ? "An administrator gives you this one-time code." : "Only if an administrator has given you one.";
     return [
+        Boolean(password) && alertBox("info", "Your role requires a second factor", "Set it up now to log in."),
         task === "on" && offer.secret && h("div.stack", { key: "offer" },
             h("p", {}, "Scan this with an authenticator app, or type the key into it."),
             qrView(offer.qr ?? []),
             textField("key", "Key", { value: offer.secret, readonly: true, name: null })),
-        textField("password", "Current password", { ...PASSWORD, ...task !== "on" && FOCUSED }),
+        !password && textField("password", "Current password", { ...PASSWORD, ...task !== "on" && FOCUSED }),
+        task === "on" && textField("setup_code", "Setup code", { required: Boolean(password), autocomplete: "off", help }),
         task === "password" && [
             textField("new_password", "New password", NEW_PASSWORD),
             textField("again", "New password again", NEW_PASSWORD),
@@ -88,13 +105,15 @@ function taskFields({ task, user, offer }) {
 
 /** @param {Account} account */
 function overview(account) {
-    const { second_factor: has, recovery_codes: left } = account.user;
+    const { second_factor: has, recovery_codes: left, factor_required: required, source } = account.user;
     const start = (/** @type {keyof TASKS} */ task) => button(TASKS[task].title, () => begin(account, task));
     return [
         facts([["Second factor", has ? `On, with ${count(left, "recovery code")} left` : "Off"]]),
-        has && h("p.muted", {}, "For a new device or new recovery codes, remove the second factor and set it up again."),
-        start("password"),
-        start(has ? "off" : "on"),
+        has && h("p.muted", {}, required
+            ? "Your role requires it. For a new device or new recovery codes, ask an administrator for a reset."
+            : "For a new device or new recovery codes, remove the second factor and set it up again."),
+        source === "local" && start("password"),
+        !(has && required) && start(has ? "off" : "on"),
         button("Back", () => (current = null), "link"),
     ];
 }
@@ -114,7 +133,8 @@ function taskView(account, task) {
         error && failureBox("Not changed", error),
         taskFields(account),
         h("button.button.primary", { key: "submit", type: "submit", disabled: account.busy }, TASKS[task].title),
-        button("Cancel", () => begin(account, null), "link", { key: "cancel", disabled: account.busy }),
+        button("Cancel", () => (account.password ? (current = null) : begin(account, null)), "link",
+            { key: "cancel", disabled: account.busy }),
     ];
 }
 

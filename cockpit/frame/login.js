@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Logging in and out where hvcluster-api serves the page. Under Cockpit there is no cockpit.session.
-import { declaredError } from "../lib/cli.js";
 import { h, redraw } from "../lib/dom.js";
 import { selectField, textField } from "../lib/form.js";
 import { toast } from "../lib/toasts.js";
-import { alertBox, button, errorBox, prose } from "../lib/widgets.js";
+import { alertBox, button, prose } from "../lib/widgets.js";
+import { setUpFactor } from "./account.js";
+import { CODE, FOCUSED, PASSWORD, failureBox, submitted } from "./credentials.js";
 import { brandView } from "./sidebar.js";
 
 /** The ways of logging in that wait for an answer. A provider or directory that hangs must not hold up a token. */
@@ -12,23 +13,6 @@ const busy = { token: false, provider: false, password: false };
 let wantsToken = false;
 /** A form whose password was right, while the user looks up the code. @type {Record<string, string> | null} */
 let awaitsCode = null;
-
-/** The options of a field that has the focus at first. */
-export const FOCUSED = { onmount: (/** @type {HTMLElement} */ input) => input.focus() };
-export const PASSWORD = { type: "password", required: true, autocomplete: "current-password" };
-export const CODE = { required: true, autocomplete: "one-time-code", help: "From your authenticator app, or one of your recovery codes." };
-
-/** @param {SubmitEvent} event @returns {Record<string, string>} */
-export function submitted(event) {
-    event.preventDefault();
-    const fields = new FormData(/** @type {HTMLFormElement} */ (event.target));
-    return Object.fromEntries([...fields].map(([name, value]) => [name, String(value)]));
-}
-
-/** @param {string} title @param {RemoteError} failure */
-export function failureBox(title, failure) {
-    return errorBox(title, declaredError(failure));
-}
 
 /** @param {RemoteSession} session @param {keyof busy} way @param {() => Promise<RemoteError | void>} logIn */
 async function attempt(session, way, logIn) {
@@ -55,6 +39,7 @@ function submitPassword(session, values) {
     attempt(session, "password", async () => {
         const answer = await session.sendPassword(form);
         if (answer.needs_code) awaitsCode = form;
+        if (answer.needs_setup) setUpFactor(session, form);
         return answer.user ? location.reload() : answer.error;
     });
 }

@@ -31,6 +31,7 @@ interface RemoteUser {
     expires_wall_ms: number;
     source: string;
     second_factor: boolean;
+    factor_required: boolean;
     recovery_codes: number;
 }
 
@@ -39,6 +40,7 @@ interface PasswordAnswer {
     error?: RemoteError;
     user?: string;
     needs_code?: boolean;
+    needs_setup?: boolean;
     recovery_codes?: string[];
     secret?: string;
     qr?: string[];

@@ -13,6 +13,7 @@ import { table } from "../lib/table.js";
 import { badge, button, card, facts, iconText, loaded } from "../lib/widgets.js";
 import { scopeFields, scopeOf } from "../projects/scope.js";
 import { directoryCard } from "./directory.js";
+import { factorsCard } from "./factors.js";
 import { loginsCard } from "./logins.js";
 import { providerCard } from "./provider.js";
 import { usersCard } from "./users.js";
@@ -242,6 +243,6 @@ export function apiCards() {
     return [
         card("Remote API", loaded(answer, apiFacts), actions),
         settings?.enabled && may("access token list") && tokensCard(),
-        settings?.enabled && may("access login list") && [usersCard(), directoryCard(), providerCard(), loginsCard()],
+        settings?.enabled && may("access login list") && [usersCard(), factorsCard(), directoryCard(), providerCard(), loginsCard()],
     ];
 }

@@ -15,11 +15,12 @@ import { grantsFact, secretAndCa, validField } from "./logins.js";
 /**
  * @typedef {{
  *   urls: string[], kind: string, ca: string, base_dn: string, group_base: string, bind_dn: string, user_attribute: string,
- *   user_filter: string, valid_s: number, title: string
+ *   user_filter: string, valid_s: number, title: string, primary_group: boolean, timeout_s: number
  * }} Directory
  */
 
 const KINDS = [["ad", "Active Directory"], ["ldap", "Another LDAP server"]];
+const PRIMARY_GROUP = [["off", "Does not count"], ["on", "Counts for grants"]];
 
 /** The names are those of the options. @param {Directory} old */
 function fields(old) {
@@ -36,12 +37,16 @@ function fields(old) {
         textField("group-base", "Base DN of groups", { value: old.group_base, placeholder: "The base DN" }),
         textField("user-attribute", "User name attribute", { value: old.user_attribute, placeholder: "sAMAccountName, or uid" }),
         textField("user-filter", "User filter", { value: old.user_filter, placeholder: "None" }),
+        selectField("primary-group", "Primary group", PRIMARY_GROUP, {
+            value: old.primary_group ? "on" : "off", help: "Only in Active Directory, where it is usually Domain Users.",
+        }),
+        textField("server-timeout", "Time limit of a request", { value: old.timeout_s ? `${old.timeout_s}s` : "", placeholder: "3s" }),
         validField(old.valid_s),
         textArea("ca", "The directory's CA", { value: old.ca, help: "As PEM. Empty: the CAs that the hosts trust." }));
 }
 
 /** The options' words for an empty field. @type {Record<string, string>} */
-const IF_EMPTY = { "bind-dn": "none", "group-base": "auto", "user-attribute": "auto", "user-filter": "none" };
+const IF_EMPTY = { "bind-dn": "none", "group-base": "auto", "user-attribute": "auto", "user-filter": "none", "server-timeout": "3s" };
 
 /** @param {Directory} shown */
 function edit(shown) {
@@ -68,11 +73,12 @@ function lookUp() {
         label: "Look up",
         body: () => textField("name", "User name", { required: true }),
         async submit({ name }) {
-            /** @type {{user: string, groups: string[], notices?: {text: string}[]}} */
-            const { user, groups, notices = [] } = await run({ verb: "access directory lookup", args: [name.trim()] }, true);
+            /** @type {{user: string, aliases: string[], groups: string[], notices?: {text: string}[]}} */
+            const { user, aliases, groups, notices = [] } = await run({ verb: "access directory lookup", args: [name.trim()] }, true);
             const rows = groups.length ? groups.map((group) => h("div", {}, group)) : "none";
             const warnings = notices.length ? notices.map(({ text }) => h("div", {}, text)) : "";
-            openDialog({ title: "Found in the directory", body: () => facts([["User", user], ["Warnings", warnings], ["Groups", rows]]) });
+            const names = [user, ...aliases].join(", ");
+            openDialog({ title: "Found in the directory", body: () => facts([["User", names], ["Warnings", warnings], ["Groups", rows]]) });
         },
     });
 }

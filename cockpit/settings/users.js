@@ -13,6 +13,7 @@ import { may, query } from "../lib/store.js";
 import { table } from "../lib/table.js";
 import { ago, badge, button, card, loaded } from "../lib/widgets.js";
 import { scopeFields, scopeOf } from "../projects/scope.js";
+import { RESET_TEXT } from "./factors.js";
 import { validField } from "./logins.js";
 
 /**
@@ -87,7 +88,7 @@ function actions(user) {
     return may("access user set") && menu(`Actions for user ${name}`, [
         { label: "Change", run: () => edit(user) },
         { label: "Reset password", run: () => resetPassword(user) },
-        user.second_factor && ask("Remove second factor", "The user's logins end, and the password alone is enough.", "no-second-factor"),
+        user.second_factor && ask("Remove second factor", RESET_TEXT, "no-second-factor"),
         disabled ? ask("Enable", "The user can log in again.", "enable")
             : ask("Disable", "The user's logins end, and new ones are refused. The grants are kept.", "disable"),
         ask("Remove", "The user's logins end, and the user's grants are removed."),

@@ -7,6 +7,7 @@ export const SETTINGS = {
         viewers: ["Read-only group"],
         operators: ["Operators' group (runs VMs, drains hosts)"],
         guest_admins: ["Guest administrators' group"],
+        second_factor: ["Lowest role that needs a second factor"],
         confirm_effects: ["A terminal asks before a command stops another VM or opens a port", { on: "yes", off: "no" }],
         project_guards: ["Guard the interfaces of VMs that join a project", { on: "yes", off: "no" }],
     },

@@ -7,6 +7,7 @@
 #include "resource/controller/fence/arm.h"
 #include "resource/controller/conflicts.h"
 #include "resource/controller/firewall/firewall.h"
+#include "resource/controller/access/admin_login.h"
 #include "resource/controller/access/grant_check.h"
 #include "resource/controller/network/network.h"
 #include "resource/controller/no_change.h"
@@ -16,6 +17,7 @@
 #include "resource/state/action.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
+#include "resource/state/login_factor.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -43,6 +45,8 @@ struct answer admin_setting_set(struct cluster *c, const char *actor, const Hv__
 				 TYPED("%s") ": " SUBJECT " is not a valid value: %s", cmd->key,
 				 cmd->value, why);
 	journal(c, SEV_NOTICE, "setting", cmd->key, old, cluster_setting(c, cmd->key), cause);
+	if (strcmp(cmd->key, FACTOR_SETTING) == 0)
+		logins_end_lacking(c);
 	apart_reschedule(c);
 	c->freed = true;
 	return answer_ok(0);

@@ -15,6 +15,7 @@
 #define API_NAMES_MAX 8
 #define API_PROXIES_MAX 16
 #define LOGIN_GROUPS_MAX 256
+#define LOGIN_ALIASES_MAX 7
 
 /* Who has vouched for a login's user and groups. */
 enum login_source { SOURCE_PROVIDER, SOURCE_LOCAL, SOURCE_LDAP };
@@ -33,6 +34,10 @@ struct access_token {
 	uint64_t extended_ms; /* when expires_ms was last set; 0: at created_ms */
 	char *former_hash;    /* before a rotation; NULL: none */
 	uint64_t grace_ms;    /* the date until which that counts */
+	/* Of a login from the directory: */
+	char *entry_id; /* objectGUID or entryUUID; NULL: not known */
+	char **aliases; /* the user's other names, whose grants count too */
+	size_t n_aliases;
 };
 
 /* As LoginProvider (proto/login.proto). */
@@ -45,7 +50,10 @@ struct login_provider {
 	uint64_t generation; /* the log's index when issuer, client or claims were last changed */
 };
 
-/* As LoginUser. No decision reads a secret, because a debug bundle has none. */
+/*
+ * As LoginUser. No decision reads a secret, because a debug bundle has none. A user of the directory
+ * has one only for a second factor or a setup code: `name` is then the entry's id, and `note` its name.
+ */
 struct login_user {
 	char *name, *password_hash, *note;
 	uint32_t valid_s;
@@ -57,6 +65,9 @@ struct login_user {
 	uint64_t code_step;	/* codes up to this period of TOTP are used up */
 	uint32_t wrong_codes;	/* in a row */
 	uint64_t wrong_code_us; /* cluster time of the latest */
+	bool by_setup_code;
+	char *setup_hash;
+	uint64_t setup_expires_ms; /* a date; 0: there is no setup code */
 };
 
 /* As LoginDirectory. */
@@ -68,6 +79,8 @@ struct login_directory {
 	uint32_t valid_s;
 	char *title;
 	uint64_t generation; /* the log's index when the meaning of names last changed */
+	bool primary_group;
+	uint32_t timeout_s;
 };
 
 /* The first members are those of ApiSettings (proto/access.proto). */
@@ -91,7 +104,9 @@ struct api {
 	    logins_digest; /* the sum of their record_hash(), so that no step hashes them all */
 	struct login_user *users; /* ascending name */
 	size_t n_users;
-	uint64_t users_digest; /* likewise */
+	struct login_user *entries; /* users of the directory; ascending name */
+	size_t n_entries;
+	uint64_t users_digest; /* likewise, of both lists */
 	struct login_directory directory;
 };
 
@@ -101,7 +116,10 @@ const struct access_token *cluster_access_token(const struct cluster *c, const c
 /* Also finds a login. */
 const struct access_token *cluster_access_token_by_hash(const struct cluster *c, const char *hash);
 bool access_token_expired(const struct access_token *token, uint64_t date_ms);
-/* For a client's secret, which may be the former one of a rotated token. The token may have expired. */
+/*
+ * For a client's secret, which may be the former one of a rotated token. The token may have expired.
+ * It does not find a login that lacks a required second factor (login_factor.h).
+ */
 const struct access_token *cluster_access_token_of_client(const struct cluster *c, const char *hash,
 							  uint64_t date_ms);
 /* The time that it was last given; 0: it never expires. */

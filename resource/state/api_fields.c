@@ -6,6 +6,7 @@
 #include "resource/state/field_rows.h"
 #include "resource/state/login.h"
 #include "resource/state/login_directory.h"
+#include "resource/state/login_factor.h"
 #include "resource/state/login_user.h"
 #include "resource/state/state_fields.h"
 
@@ -30,6 +31,8 @@ static const struct field access_token_fields[] = {
 	NUMBER(31, extended_ms),
 	SIZED(32, former_hash, TEXT, .flags = FIELD_UNDUMPED),
 	NUMBER(33, grace_ms),
+	TEXT(2100, entry_id),
+	TEXTS(2101, aliases, LOGIN_ALIASES_MAX),
 };
 TABLE(access_token, "an access token is damaged");
 #undef OF
@@ -67,6 +70,9 @@ static const struct field login_user_fields[] = {
 	NUMBER(13, code_step),
 	NUMBER(14, wrong_codes),
 	NUMBER(15, wrong_code_us),
+	NUMBER(2100, by_setup_code),
+	SECRET(2101, setup_hash),
+	NUMBER(2102, setup_expires_ms),
 };
 TABLE(login_user, "a user is damaged");
 #undef OF
@@ -85,6 +91,8 @@ static const struct field login_directory_fields[] = {
 	NUMBER(10, valid_s),
 	NAME(11, title),
 	NUMBER(12, generation),
+	NUMBER(2100, primary_group),
+	NUMBER(2101, timeout_s),
 };
 TABLE(login_directory, "the directory is damaged");
 #undef OF
@@ -108,6 +116,7 @@ static const struct field api_fields[] = {
 	NUMBER(20, users_digest),
 	SIZED(21, directory, RECORD, .record = &record_login_directory, .flags = FIELD_OPTIONAL),
 	TEXTS(34, proxies, API_PROXIES_MAX),
+	OWNED(2100, entries, login_user, LOGIN_ENTRIES_MAX, .flags = FIELD_HASHED | FIELD_UNDUMPED),
 };
 static bool api_valid(const void *item)
 {
@@ -163,7 +172,7 @@ const struct access_token *cluster_access_token_of_client(const struct cluster *
 		if (t->former_hash && date_ms < t->grace_ms && strcmp(t->former_hash, hash) == 0)
 			token = t;
 	}
-	return token;
+	return token && login_lacks_factor(c, token) ? NULL : token;
 }
 
 uint64_t access_token_lifetime_ms(const struct access_token *token)

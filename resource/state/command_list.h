@@ -104,13 +104,14 @@
 	X(ACCESS_TOKEN_REMOVE, access_token_remove, AccessTokenRemove, any_valid, prepare_nothing,  GATE_API,            false, false, NO_VM) \
 	X(ACCESS_PROVIDER_SET, access_provider_set, AccessProviderSet, any_valid, prepare_nothing, GATE_LOGINS, false, false, NO_VM) \
 	X(ACCESS_PROVIDER_REMOVE, access_provider_remove, AccessProviderRemove, any_valid, prepare_nothing, GATE_LOGINS, false, false, NO_VM) \
-	X(ACCESS_LOGIN_ADD, access_login_add, AccessLoginAdd, any_valid, prepare_nothing, GATE_LOGINS, false, false, NO_VM) \
+	X(ACCESS_LOGIN_ADD, access_login_add, AccessLoginAdd, any_valid, prepare_login_add, GATE_LOGINS, false, false, NO_VM) \
 	X(ACCESS_LOGIN_REMOVE, access_login_remove, AccessLoginRemove, any_valid, prepare_nothing, GATE_LOGINS, false, false, NO_VM) \
 	X(ACCESS_USER_ADD, access_user_add, AccessUserAdd, any_valid, prepare_nothing, GATE_PASSWORDS, false, false, NO_VM) \
 	X(ACCESS_USER_SET, access_user_set, AccessUserSet, any_valid, prepare_nothing, GATE_PASSWORDS, false, false, NO_VM) \
 	X(ACCESS_USER_REMOVE, access_user_remove, AccessUserRemove, any_valid, prepare_nothing, GATE_PASSWORDS, false, false, NO_VM) \
-	X(ACCESS_DIRECTORY_SET, access_directory_set, AccessDirectorySet, any_valid, prepare_nothing, GATE_PASSWORDS, false, false, NO_VM) \
+	X(ACCESS_DIRECTORY_SET, access_directory_set, AccessDirectorySet, any_valid, prepare_directory_set, GATE_PASSWORDS, false, false, NO_VM) \
 	X(ACCESS_DIRECTORY_REMOVE, access_directory_remove, AccessDirectoryRemove, any_valid, prepare_nothing, GATE_PASSWORDS, false, false, NO_VM) \
+	X(ACCESS_FACTOR_SET, access_factor_set, AccessFactorSet, any_valid, prepare_nothing, GATE_FACTORS, false, false, NO_VM) \
 	X(API_SET,        api_set,        ApiSet,        any_valid,          prepare_api_set,       GATE_API,            false, false, NO_VM) \
 	X(BOOT_CERTIFICATE_ADD, boot_certificate_add, BootCertificateAdd, any_valid, prepare_nothing, GATE_SECURE_BOOT, false, false, NO_VM) \
 	X(BOOT_CERTIFICATE_REMOVE, boot_certificate_remove, BootCertificateRemove, any_valid, prepare_nothing, GATE_SECURE_BOOT, false, false, NO_VM) \

@@ -94,6 +94,8 @@
 	X(CONSEQUENCES, 20, "history and events tell of a command's side effects")                 \
 	X(RECORDS, 20, "the cluster's id, and VMs' records beside their disks")                    \
 	X(CODES, 20, "verdicts and results have codes, and no sentence decides")                   \
+	X(FACTORS, 20, "setup codes, and second factors of the directory's users")                 \
+	X(DIRECTORY_OPTIONS, 20, "a directory's primary groups and time limit")                    \
 	X(RESERVATION, 7, "a failover chooses the hosts of all its VMs at once")                   \
 	X(READINESS, 7, "an 'after' rule that waits for an agent or a delay")                      \
 	X(CALENDAR, 7, "the date follows most hosts' clocks, and may go back")                     \

@@ -70,6 +70,17 @@ const struct access_token *login_latest(const struct api *api, enum login_source
 	return latest;
 }
 
+struct access_token login_draft(enum login_source source, const Hv__AccessLoginAdd *cmd)
+{
+	return (struct access_token){.source = source,
+				     .user = cmd->name,
+				     .groups = cmd->groups,
+				     .n_groups = cmd->n_groups,
+				     .entry_id = *cmd->entry_id ? cmd->entry_id : NULL,
+				     .aliases = cmd->aliases,
+				     .n_aliases = cmd->n_aliases};
+}
+
 bool login_name_valid(const char *name)
 {
 	_cleanup_free_ char *line = utf8_line(name, GRANTEE_MAX);

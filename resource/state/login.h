@@ -34,6 +34,9 @@ size_t login_place(const struct api *api, const char *hash);
 const struct access_token *login_latest(const struct api *api, enum login_source source,
 					const char *user);
 
+/* The login that the command would add, as far as its rights depend on it. Points into `cmd`. */
+struct access_token login_draft(enum login_source source, const Hv__AccessLoginAdd *cmd);
+
 /* Of a user or a group: one line of UTF-8, of at most GRANTEE_MAX bytes. */
 bool login_name_valid(const char *name);
 /* https, printable ASCII, and without a password or a fragment. */

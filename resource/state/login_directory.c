@@ -25,7 +25,14 @@ Hv__LoginDirectory *login_directory_message(const struct login_directory *d, boo
 	m->user_filter = hv_xstrdup(d->user_filter);
 	m->valid_s = d->valid_s;
 	m->title = hv_xstrdup(d->title);
+	m->primary_group = d->primary_group;
+	m->timeout_s = d->timeout_s;
 	return m;
+}
+
+unsigned login_directory_timeout_s(const Hv__LoginDirectory *d)
+{
+	return d->timeout_s ? d->timeout_s : DIRECTORY_TIMEOUT_DEFAULT_S;
 }
 
 /* Only a name and a port: libldap would also take a list, a socket's path or a search. */
@@ -87,6 +94,10 @@ const char *login_directory_fault(const Hv__LoginDirectory *d)
 	if (!filter_valid(d->user_filter))
 		return "the filter stands in brackets, such as (employeeType=staff), and has at "
 		       "most 512 bytes";
+	if (d->primary_group && strcmp(d->kind, DIRECTORY_AD) != 0)
+		return "only Active Directory has primary groups";
+	if (d->timeout_s > DIRECTORY_TIMEOUT_MAX_S)
+		return "a request to the directory may take at most 30 seconds";
 	if (!d->valid_s || d->valid_s > LOGIN_VALID_MAX_S)
 		return LOGIN_VALID_FAULT;
 	return login_name_valid(d->title) ? NULL : "the title is one line of 1 to 255 bytes";

@@ -8,9 +8,13 @@
 
 #define DIRECTORY_URLS_MAX 3
 #define DIRECTORY_AD "ad"
+#define DIRECTORY_TIMEOUT_DEFAULT_S 3
+#define DIRECTORY_TIMEOUT_MAX_S 30
 
 /* Empty if there is no directory. The caller frees. */
 Hv__LoginDirectory *login_directory_message(const struct login_directory *d, bool with_secret);
+/* For the connection, for TLS, and for each request. */
+unsigned login_directory_timeout_s(const Hv__LoginDirectory *d);
 /* NULL, or a static sentence. The password may be empty, as in a debug bundle's history. */
 const char *login_directory_fault(const Hv__LoginDirectory *d);
 /* May the password of `from` be used with `to`? A further server must not be sent it. */

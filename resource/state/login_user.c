@@ -8,20 +8,36 @@
 #define PASSWORD_HASH_MAX 383 /* of libcrypt */
 #define SMALL_NAME "abcdefghijklmnopqrstuvwxyz0123456789._-"
 
-size_t login_user_place(const struct api *api, const char *name)
+size_t login_user_place(const struct login_user *users, size_t count, const char *name)
 {
-	size_t at = 0;
+	size_t low = 0, high = count;
 
-	while (at < api->n_users && strcmp(api->users[at].name, name) < 0)
-		at++;
-	return at;
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+
+		if (strcmp(users[middle].name, name) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+static const struct login_user *find(const struct login_user *users, size_t count, const char *name)
+{
+	size_t at = login_user_place(users, count, name);
+
+	return at < count && strcmp(users[at].name, name) == 0 ? &users[at] : NULL;
 }
 
 const struct login_user *login_user_find(const struct api *api, const char *name)
 {
-	size_t at = login_user_place(api, name);
+	return find(api->users, api->n_users, name);
+}
 
-	return at < api->n_users && strcmp(api->users[at].name, name) == 0 ? &api->users[at] : NULL;
+const struct login_user *login_entry_find(const struct api *api, const char *id)
+{
+	return id ? find(api->entries, api->n_entries, id) : NULL;
 }
 
 unsigned login_user_recovery_codes(const struct login_user *u)
@@ -46,6 +62,7 @@ Hv__LoginUser *login_user_message(const struct login_user *u)
 	m->recovery_hashes = hv_xstrdup(u->recovery_hashes);
 	m->recovery_used = u->recovery_used;
 	m->created_wall_ms = u->created_ms;
+	m->by_setup_code = u->by_setup_code;
 	return m;
 }
 

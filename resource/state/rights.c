@@ -54,6 +54,8 @@ void rights_init(struct rights *ret, const struct cluster *c, const struct acces
 		add_grants(ret, login_user_who(token->source, token->user));
 	else
 		add_grants(ret, hv_xasprintf("token:%s", token->name));
+	for (size_t i = 0; i < token->n_aliases; i++)
+		add_grants(ret, login_user_who(token->source, token->aliases[i]));
 	for (size_t i = 0; i < token->n_groups; i++)
 		add_grants(ret, login_group_who(token->source, token->groups[i]));
 }

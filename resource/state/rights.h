@@ -19,7 +19,7 @@ struct rights {
 	size_t n_projects;
 };
 
-/* Of a login only `source`, `user` and `groups` count. */
+/* Of a login only `source`, `user`, `aliases` and `groups` count. */
 void rights_init(struct rights *ret, const struct cluster *c, const struct access_token *token);
 void rights_done(struct rights *r);
 #define _cleanup_rights_ _cleanup_(rights_done)

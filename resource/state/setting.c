@@ -160,6 +160,10 @@ static const struct setting table[] = {
     NUMBER(restart_window_s, "600", 0, 86400,
 	   "a VM that ends by itself sooner than this after its start is restarted with growing "
 	   "pauses"),
+    {{"second_factor", "off",
+      "users of the cluster and of the directory who have this role or a higher one, also on a "
+      "project or VM, need a second factor: off, viewer, operator, owner, administrator"},
+     {.words = "off, viewer, operator, owner, administrator", .level = 20}},
     {{"snapshot_warn_count", "8",
       "'status' warns of a VM with this many snapshots, 0: never: 0 to 24"},
      {.max = VM_SNAPSHOTS_MAX, .level = 4}},

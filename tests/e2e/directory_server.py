@@ -38,6 +38,7 @@ database mdb
 directory .
 suffix {BASE}
 access to attrs=userPassword by * auth
+access to dn.exact=cn=noid,{BASE} attrs=entryUUID by * none
 access to * by dn.exact={READER} read by * auth
 """
 
@@ -67,6 +68,7 @@ ENTRIES = "".join((
     person("Alice 2", "alice2", "objectClass: user", "sAMAccountName: alice"), entry("dc=child", "domain"),
     entry("cn=Alice 3,dc=child", "person", "sn: x", f"userPassword: {PASSWORD}", "objectClass: user", "sAMAccountName: alice"),
     person("Star", "st*r)"), person("Bob", "bob"), person("Twin 1", "twin"), person("Twin 2", "twin"),
+    person("Two", "two", "uid: zwei", "uid: twin"), person("noid", "noid"),
     entry("cn=Büro Süd", "groupOfNames", f"member: cn=Alice (IT),{BASE}", f"member: cn=staff,{BASE}", "sAMAccountName: south"),
     entry("cn=staff", "groupOfNames", f"member: cn=Büro Süd,{BASE}", "sAMAccountName: all-staff"),
     # `everybody` is the primary group. The reader does not get the token of `hidden`.

@@ -96,7 +96,7 @@ LINES = {
     "access token remove": "{token}", "api enable": "!", "api set": "!--new-ca; --certificate /nosuch --key /nosuch", "api disable": "",
     "access user add": "{user}", "access user set": "{user} --disable", "access user remove": "{user}",
     "access directory set": "--url nosuch", "access directory remove": "", "access provider set": "--issuer nosuch",
-    "access provider remove": "",
+    "access factor setup-code": "local:{user}", "access factor reset": "local:{user}", "access provider remove": "",
     "access login remove": "nosuch",
     "project add": "{project}", "project set": "{project} --max-vms 9", "project enforce": "{project}", "project remove": "{project}",
     "project assign": "{project} {vm}", "project release": "{vm}",

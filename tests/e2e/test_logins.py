@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Logins by password: users of the cluster with codes from oathtool, and users of a real slapd and of Samba's domain."""
 
+import hashlib
 import re
 import signal
 import subprocess
@@ -164,6 +165,130 @@ def test_users_and_groups_of_a_directory(lab, cluster):
         assert refusal(ldap("alice@child.example.org")) == WRONG, "two domains have an alice"
 
 
+def set_up(api, user, password, setup_code, where="host1", **form):
+    """Returns the secret and the answer."""
+    secret = send(api, user, "", second_factor="offer", **form).json()["secret"]
+    return secret, send(api, user, password, where, second_factor="on", secret=secret, code=code_of(secret), setup_code=setup_code, **form)
+
+
+def setup_code(cluster, who, *options):
+    return cluster.json("access", "factor", "setup-code", who, *options)["setup_code"]
+
+
+@pytest.mark.hosts(1)
+def test_a_required_second_factor_needs_a_setup_code(lab, cluster):
+    api = Api(cluster)
+    anna, ben = (cluster.json("access", "user", "add", *words)["password"] for words in (("anna", "--role=administrator"),
+                                                                                         ("ben", "--role=viewer")))
+    annas, bens, token = client_of(api, send(api, "anna", anna)), client_of(api, send(api, "ben", ben)), api.client(api.token("ci"))
+    for dry_run in ["--dry-run"], []:
+        assert annas.get("/v1/vms").status == 200
+        done = cluster.run("settings", "set", "second_factor=owner", *dry_run)
+        said = " ".join((done.stdout + done.stderr).split())
+        assert all(part in said for part in ("ends 1 login ", "local:anna", "tokens (1)", "single sign-on", "Cockpit")), said
+        assert "local:ben" not in said
+    assert [client.get("/v1/vms").status for client in (annas, bens, token)] == [401, 200, 200]
+    assert bens.post("/v1/tokens", {"name": "mine", "role": "viewer"}).status == 403
+    cluster.run("project", "add", "web")
+    cluster.run("access", "grant", "add", "local:ben", "owner", "--project", "web")
+    assert bens.get("/v1/vms").status == 401 and not cluster.json("access", "login", "list")["logins"]
+
+    for form in {}, {"new_password": "the thief's"}, {"second_factor": "off"}:
+        answer = send(api, "anna", anna, **form)
+        assert answer.json() == {"needs_setup": True} and "Set-Cookie" not in answer.headers
+    assert refusal(send(api, "anna", "a guess")) == WRONG
+    assert "needs a setup code" in refusal(set_up(api, "anna", anna, "")[1], 403)
+    replaced, code, bens_code = (setup_code(cluster, who) for who in ("local:anna", "local:anna", "local:ben"))
+    for verb in "setup-code", "reset":
+        assert "setup_code" not in cluster.json("access", "factor", verb, "local:anna", "--dry-run")
+    for wrong in replaced, bens_code:
+        assert "setup code is wrong" in refusal(set_up(api, "anna", anna, wrong)[1])
+    recovery = set_up(api, "anna", anna, code.upper())[1].json()["recovery_codes"]
+    assert "cannot remove" in refusal(send(api, "anna", anna, code=recovery[0], second_factor="off"), 403)
+    annas = client_of(api, send(api, "anna", anna, code=recovery[0]))
+    assert [(user["who"], user["by_setup_code"]) for user in annas.get("/v1/second-factors").json()["users"]] == [
+        ("local:anna", True), ("local:ben", False)]
+    assert re.search("local:anna +yes, recovery codes: 9 +setup code", cluster.run("access", "factor", "list").stdout)
+    assert "already" in cluster.run("access", "factor", "setup-code", "local:anna", check=False).stderr
+    for bad in "anna", "user:anna", "ldap-group:x":
+        assert "local:NAME" in cluster.run("access", "factor", "reset", bad, check=False).stderr
+    cluster.run("access", "factor", "reset", "local:anna")
+    assert annas.get("/v1/vms").status == 401 and "setup code is wrong" in refusal(set_up(api, "anna", anna, code)[1])
+    assert "second_factor: owner" in cluster.run("export").stdout
+    cluster.run("settings", "set", "second_factor=off")
+    assert send(api, "anna", anna).status == 200
+
+
+@pytest.mark.hosts(2)
+def test_an_entry_with_two_names_is_one_user(lab, cluster):
+    def ldap(user, password=PASSWORD, where="host1", **form):
+        return send(api, user, password, where, source="ldap", **form)
+
+    api = Api(cluster)
+    for who, role in ("zwei", "operator"), ("twin", "administrator"), ("noid", "viewer"):
+        cluster.run("access", "grant", "add", f"ldap-user:{who}", role, "--cluster")
+    with Directory(api) as directory:
+        directory.set()
+        first = client_of(api, ldap("two"))
+        assert first.get("/v1/session").json()["role"] == "operator", "twin is also the name of others"
+        cluster.run("access", "login", "remove", "ldap-user:zwei")
+        assert first.get("/v1/vms").status == 401 and ldap("noid").status == 200
+        assert "entryUUID" in refusal(set_up(api, "noid", PASSWORD, "", source="ldap")[1], 409)
+        assert "entryUUID" in cluster.run("access", "factor", "setup-code", "ldap-user:noid", check=False).stderr
+
+        secret, answer = set_up(api, "zwei", PASSWORD, "", source="ldap")
+        assert ldap("two").json() == {"needs_code": True} and "entryUUID" in refusal(ldap("noid"), 409)
+        code = code_of(secret, 30)
+        assert ldap("two", code=code).status == 200 and "used already" in refusal(ldap("zwei", where="host2", code=code))
+
+        pending = setup_code(cluster, "ldap-user:bob")
+        cluster.run("config", "save", "/root/saved")
+        lab.exec("host1", "env", "HVCLUSTER_STATE_DIR=/var/lib/hvcluster", "hvcluster", "debug", "bundle", "/root/bundle.tar.gz")
+        lab.exec("host1", "sh", "-c", "cd /root; tar xzf bundle.tar.gz; hvcluster replay $(find . -name replay.history)")
+        shown = lab.exec("host1", "sh", "-c", """zcat /root/bundle.tar.gz | strings; hvcluster export
+            for words in 'access factor list' 'op history' events; do hvcluster $words --json; done""").stdout
+        assert not [text for text in (secret, pending, hashlib.sha256(pending.replace("-", "").encode()).hexdigest()) if text in shown]
+        cluster.run("access", "directory", "remove")
+        directory.set()
+        assert ldap("two").json() == {"needs_code": True}
+    assert "latest login" in cluster.run("access", "factor", "reset", "ldap-user:two").stderr, "while the directory is down"
+    assert "second factor of ldap-user:two" in cluster.run("config", "restore", "/root/saved", "--yes").stdout
+    with Directory(api) as directory:
+        directory.set()
+        assert ldap("zwei", code=answer.json()["recovery_codes"][0]).status == 200
+        check_brake_of_spellings(api, directory)
+
+
+def check_brake_of_spellings(api, directory):
+    def statuses(*names):
+        return [send(api, name, "a guess", source="ldap").status for name in names]
+
+    directory.set(kind="ad")
+    for user in "direct", "nobody":
+        assert 429 in statuses(*(f"X{n}\\{user}" for n in range(8)))
+    statuses(*["alice@example.org", "a.it@example.org"] * 3)
+    time.sleep(2)  # the next failure makes the wait longer
+    assert 429 in statuses("a.it", "a.it")
+    assert refusal(send(api, "alice@example.org", PASSWORD, source="ldap")) == WRONG, "the wait would show whose name it is"
+
+
+@pytest.mark.hosts(1)
+def test_a_slow_directory_leaves_room_for_local_users(lab, cluster):
+    api = Api(cluster)
+    password = cluster.json("access", "user", "add", "root", "--role", "administrator")["password"]
+    cluster.run("access", "grant", "add", "ldap-user:alice", "viewer", "--cluster")
+    with Directory(api) as directory, ThreadPoolExecutor(8) as pool:
+        directory.set(server_timeout="30s")
+        directory.process.send_signal(signal.SIGSTOP)
+        logins = [pool.submit(send, api, name, PASSWORD, source="ldap") for name in ["alice"] * 4]
+        time.sleep(4)  # longer than the default time limit
+        for answer in [pool.submit(send, api, "bob", PASSWORD, source="ldap") for _ in range(4)]:
+            assert "the directory is slow" in refusal(answer.result(), 503)
+        assert send(api, "root", password).status == 200 and not any(login.done() for login in logins)
+        directory.process.send_signal(signal.SIGCONT)
+        assert [login.result().status for login in logins] == [200] * 4
+
+
 @pytest.mark.hosts(1)
 def test_a_mailing_list_gives_no_role_in_a_domain(lab, cluster):
     def groups(user):
@@ -258,6 +383,22 @@ def check_refusals(api, domain):
     assert "no entry for the typed name" in log and "by mistake" not in log and "a guess" not in log
 
 
+def check_primary_group(api, domain):
+    cluster = api.cluster
+    domain.db.newgroup("everybody")
+    domain.db.add_remove_group_members("everybody", ["Domain Users"])
+    assert "--primary-group" in cluster.run("access", "grant", "add", "ldap-group:Domain Users", "viewer", "--cluster").stderr
+    assert "--primary-group" not in cluster.run("access", "grant", "add", "ldap-group:team", "viewer", "--cluster").stderr
+    assert "primary group Domain Users" in cluster.run("access", "directory", "lookup", "bob").stderr
+    assert send(api, "bob", DOMAIN_PASSWORD, source="ldap").status == 403
+    cluster.run("access", "directory", "set", "--primary-group", "on")
+    bob = client_of(api, send(api, "bob", DOMAIN_PASSWORD, source="ldap"))
+    assert {"Domain Users", "everybody"} <= set(bob.get("/v1/session").json()["groups"])
+    cluster.run("access", "directory", "set", "--primary-group", "off")
+    assert bob.get("/v1/vms").status == 401
+    assert "global catalog" in domain.set(url="ldaps://127.0.0.1:3269").stderr
+
+
 @pytest.mark.hosts(1)
 def test_a_domain_of_samba(lab, cluster):
     api = Api(cluster)
@@ -273,6 +414,7 @@ def test_a_domain_of_samba(lab, cluster):
         assert cluster.json("access", "directory", "lookup", "bob")["groups"] == []
         check_refusals(api, domain)
         check_names(api, domain)
+        check_primary_group(api, domain)
 
 
 def log_in(page, user, password, source=None):
@@ -344,9 +486,68 @@ def test_the_page(lab, cluster):
         judge_looks(page, "password")
         log_in(page, "alice", PASSWORD)
         page.wait_text("as alice, viewer")
-        assert not page.all("button", "Account")
+        page.click("button", "Account")
+        page.find("button", "Set up second factor")
+        assert not page.all("button", "Change password")
+        page.click("button", "Back")
         page.click("button", "Log out")
         log_in(page, "anna", "her own one", "This cluster")
         page.fill("Code", code_of(secret, 30))
         page.click("button", "Log in")
         page.wait_text("as anna, administrator")
+
+
+@pytest.mark.hosts(1)
+def test_a_user_of_samba_must_set_up_a_second_factor(lab, cluster):
+    api = Api(cluster)
+    password = cluster.json("access", "user", "add", "anna", "--role", "administrator")["password"]
+    cluster.run("access", "grant", "add", "ldap-group:admins", "administrator", "--cluster")
+    with Domain(cluster) as domain:
+        domain.db.newuser("alice", DOMAIN_PASSWORD)
+        for group, member in ("team", "alice"), ("admins", "team"):
+            domain.db.newgroup(group)
+            domain.db.add_remove_group_members(group, [member])
+        domain.set()
+        with api.inside(), Browser(api.url()) as page:
+            page.driver.get(api.url() + "/#/access")
+            log_in(page, "anna", password, "This cluster")
+            page.click("button", "Make setup code")
+            page.fill("User", "ldap-user:alice")
+            press(page, "Make code")
+            page.find("dialog", "Setup code of ldap-user:alice")
+            code = page.find("field", "Setup code").get_attribute("value")
+            press(page, "Close")
+            page.click("button", "Change requirement")
+            page.fill("Required of", "Administrators")
+            press(page, "Save")
+            page.wait_text("You were logged out")
+
+            log_in(page, "alice", DOMAIN_PASSWORD)
+            page.wait_text("Your role requires a second factor")
+            secret = page.find("field", "Key").get_attribute("value")
+            judge_looks(page, "required")
+            for typed, said in ("a guess", "etup code is wrong"), (code, "Keep these recovery codes"):
+                page.fill("Setup code", typed)
+                page.fill("Code", code_of(secret))
+                page.click("button", "Set up second factor")
+                page.wait_text(said)
+            page.click("button", "Continue")
+            page.wait_text("as alice, administrator")
+            page.wait_text("setup code", "table", "Second factors")
+            judge_looks(page, "factors")
+            check_renaming(api, domain, secret)
+            choose(page, "second factor of ldap-user:smith", "Reset second factor")
+            press(page, "Reset second factor")
+            page.wait_text("You were logged out")
+
+
+def check_renaming(api, domain, secret):
+    guid = domain.run("samba-tool", "user", "show", "alice", "--attributes=objectGUID", "-H", "private/sam.ldb", "-s", "etc/smb.conf")
+    assert f"objectGUID: {api.cluster.json('access', 'directory', 'lookup', 'alice')['id']}" in guid
+    domain.change("alice", "userPrincipalName", "smith@example.org")
+    domain.change("alice", "sAMAccountName", "smith")
+    domain.db.newuser("newcomer", DOMAIN_PASSWORD)
+    domain.db.add_remove_group_members("team", ["newcomer"])
+    domain.change("newcomer", "sAMAccountName", "alice")
+    assert send(api, "alice", DOMAIN_PASSWORD, source="ldap", code=code_of(secret, 30)).json() == {"needs_setup": True}
+    assert send(api, "smith", DOMAIN_PASSWORD, source="ldap", code=code_of(secret, 30)).status == 200

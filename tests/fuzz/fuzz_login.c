@@ -4,6 +4,7 @@
  * The same bytes as the login form.
  */
 #include "api/login/claims.h"
+#include "api/login/entry_id.h"
 #include "api/login/flow.h"
 #include "api/login/form.h"
 #include "api/login/totp.h"
@@ -77,12 +78,21 @@ static void read_form(const uint8_t *data, size_t size)
 		return;
 	}
 	hv_assert(login_name_valid(r->form->user));
-	hv_assert(*r->form->password || (r->form->source == SOURCE_LOCAL &&
-					 strcmp(r->form->second_factor, "offer") == 0));
+	hv_assert(*r->form->password || strcmp(r->form->second_factor, "offer") == 0);
 	hv_assert(!totp_step_of(r->form->new_secret, r->form->code, NOW_S * 1000ULL) ||
 		  totp_secret_valid(r->form->new_secret));
 	uri = totp_uri("A", r->form->user, "c");
 	hv_assert(!strpbrk(uri, " \"#"));
+}
+
+static void read_ids(const uint8_t *data, size_t size)
+{
+	_cleanup_free_ char *guid = id_of_object_guid(data, size),
+			    *uuid = id_of_entry_uuid(data, size),
+			    *filter = sid_filter(data, size, 513);
+
+	hv_assert((!guid || hv_uuid_valid(guid)) && (!uuid || hv_uuid_valid(uuid)));
+	hv_assert(!filter || text_ends(filter, "\\01\\02\\00\\00)"));
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -110,5 +120,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	run(&job, HV__LOGIN_STEP__LOGIN_BEGIN, lines);
 	run(&job, HV__LOGIN_STEP__LOGIN_FINISH, lines);
 	read_form(data, size);
+	read_ids(data, size);
 	return 0;
 }

@@ -28,8 +28,8 @@ Test(login_password, codes_are_those_of_rfc_6238)
 
 Test(login_password, a_recovery_code_may_be_typed_loosely)
 {
-	_cleanup_free_ char *first = recovery_hash("aaaa-bbbb"),
-			    *second = recovery_hash("cccc-dddd");
+	_cleanup_free_ char *first = random_code_hash("aaaa-bbbb"),
+			    *second = random_code_hash("cccc-dddd");
 	_cleanup_free_ char *both = hv_xasprintf("%s%s", first, second);
 
 	cr_assert_eq(recovery_number_of(both, "CCCC dddd"), 2);
@@ -72,7 +72,11 @@ Test(login_password, the_form)
 		     HV_BAD_INPUT);
 	cr_assert_eq(read_form(FORM(", \"password\": \"p\", \"second_factor\": \"on\""), ""),
 		     HV_BAD_INPUT);
-	cr_assert_eq(read_form(FORM(", \"source\": \"ldap\", \"second_factor\": \"offer\""), ""),
+	cr_assert_eq(
+	    read_form(FORM(", \"source\": \"ldap\", \"second_factor\": \"offer\""), "Al*)"), HV_OK);
+	cr_assert_eq(read_form(FORM(", \"source\": \"ldap\", \"new_password\": \"12345678\""), ""),
+		     HV_BAD_INPUT);
+	cr_assert_eq(read_form(FORM(", \"password\": \"p\", \"setup_code\": \"c\""), ""),
 		     HV_BAD_INPUT);
 	cr_assert_eq(read_form("", ""), HV_BAD_INPUT);
 }

@@ -6,6 +6,7 @@
 #include "resource/controller/access/admin_login.h"
 #include "resource/controller/vm/ties.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
 #include "resource/state/login_directory.h"
 #include "resource/state/state_fields.h"
 
@@ -21,13 +22,17 @@ struct answer admin_access_directory_set(struct cluster *c, const char *actor,
 
 	if (fault)
 		return answer_no(HV_BAD_INPUT, SET_HINT, "%s", fault);
+	if ((to->primary_group || to->timeout_s) && !gate_open(c, GATE_DIRECTORY_OPTIONS))
+		return answer_closed(gate_level(GATE_DIRECTORY_OPTIONS),
+				     gate_what(GATE_DIRECTORY_OPTIONS));
 	if (cmd->keeps_secret && !login_directory_keeps_account(from, to))
 		return answer_no(HV_BAD_INPUT, SET_HINT,
 				 "a new server or account needs the account's password");
 	journal_why(c, SEV_NOTICE, "access directory", "", d->base ? d->base : "none", to->base_dn,
 		    WHY(ADMIN, .subject = actor));
 	if (!login_directory_keeps_names(from, to) ||
-	    strcmp(from->user_filter, to->user_filter) != 0) {
+	    strcmp(from->user_filter, to->user_filter) != 0 ||
+	    (from->primary_group && !to->primary_group)) {
 		logins_end(c, SOURCE_LDAP, NULL);
 		d->generation = c->index;
 	}
@@ -43,6 +48,8 @@ struct answer admin_access_directory_set(struct cluster *c, const char *actor,
 	text_set(&d->user_filter, to->user_filter);
 	text_set(&d->title, to->title);
 	d->valid_s = to->valid_s;
+	d->primary_group = to->primary_group;
+	d->timeout_s = to->timeout_s;
 	return answer_ok(0);
 }
 

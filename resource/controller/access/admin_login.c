@@ -12,6 +12,7 @@
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 #include "resource/state/login.h"
+#include "resource/state/login_factor.h"
 #include "resource/state/login_user.h"
 #include "resource/state/rights.h"
 #include "resource/state/state_fields.h"
@@ -25,12 +26,27 @@
 
 typedef bool login_test(const struct access_token *login, const void *with);
 
+static bool has_user(const struct access_token *login, const void *user)
+{
+	return strcmp(login->user, user) == 0 || texts_have(login->aliases, login->n_aliases, user);
+}
+
 /* Without a name: any user of the source. */
 static bool is_of(const struct access_token *login, const void *login_who)
 {
 	const struct login_who *who = login_who;
 
-	return login->source == who->source && (!who->name || strcmp(login->user, who->name) == 0);
+	return login->source == who->source && (!who->name || has_user(login, who->name));
+}
+
+static bool has_entry(const struct access_token *login, const void *entry_id)
+{
+	return login->entry_id && strcmp(login->entry_id, entry_id) == 0;
+}
+
+static bool lacks_factor(const struct access_token *login, const void *c)
+{
+	return login_lacks_factor(c, login);
 }
 
 static bool is_expired(const struct access_token *login, const void *date_ms)
@@ -41,11 +57,6 @@ static bool is_expired(const struct access_token *login, const void *date_ms)
 static bool has_id(const struct access_token *login, const void *id)
 {
 	return strcmp(login->name, id) == 0;
-}
-
-static bool has_user(const struct access_token *login, const void *user)
-{
-	return strcmp(login->user, user) == 0;
 }
 
 /* False: none has passed the test. */
@@ -70,6 +81,16 @@ static bool end_logins(struct api *api, login_test *test, const void *with)
 void logins_end(struct cluster *c, enum login_source source, const char *user)
 {
 	end_logins(&c->api, is_of, &(struct login_who){.name = user, .source = source});
+}
+
+void logins_end_entry(struct cluster *c, const char *entry_id)
+{
+	end_logins(&c->api, has_entry, entry_id);
+}
+
+void logins_end_lacking(struct cluster *c)
+{
+	end_logins(&c->api, lacks_factor, c);
 }
 
 static bool end_named(struct cluster *c, const Hv__AccessLoginRemove *cmd)
@@ -161,14 +182,20 @@ static bool is_well_formed(const struct cluster *c, const Hv__AccessLoginAdd *cm
 	       !cluster_access_token_by_hash(c, cmd->hash);
 }
 
-static bool has_grant(const struct cluster *c, enum login_source source, char *user, char **groups,
-		      size_t n_groups)
+static bool entry_is_well_formed(const struct access_token *draft)
+{
+	for (size_t i = 0; i < draft->n_aliases; i++)
+		if (!login_name_valid(draft->aliases[i]))
+			return false;
+	return draft->n_aliases <= LOGIN_ALIASES_MAX &&
+	       (!draft->entry_id || hv_uuid_valid(draft->entry_id));
+}
+
+static bool has_grant(const struct cluster *c, const struct access_token *login)
 {
 	_cleanup_rights_ struct rights rights = {0};
 
-	rights_init(&rights, c,
-		    &(struct access_token){
-			.source = source, .user = user, .groups = groups, .n_groups = n_groups});
+	rights_init(&rights, c, login);
 	return rights.n_grants > 0;
 }
 
@@ -226,7 +253,10 @@ static void keep_groups(const struct cluster *c, const Hv__AccessLoginAdd *cmd,
 	size_t n = 0, spare = 0;
 
 	for (size_t i = 0; i < cmd->n_groups && n < LOGIN_GROUPS_MAX; i++)
-		if (has_grant(c, login->source, (char *)"", &cmd->groups[i], 1) &&
+		if (has_grant(c, &(struct access_token){.source = login->source,
+							.user = (char *)"",
+							.groups = &cmd->groups[i],
+							.n_groups = 1}) &&
 		    !texts_have(kept, n, cmd->groups[i]))
 			kept[n++] = cmd->groups[i];
 	for (size_t i = 0; i < cmd->n_groups && n < LOGIN_GROUPS_MAX; i++) {
@@ -255,18 +285,21 @@ static uint32_t valid_s_of(const struct api *api, uint32_t source, const Hv__Acc
 	return u && u->generation == cmd->generation ? u->valid_s : 0;
 }
 
-static struct answer admit(struct cluster *c, enum login_source source,
+static struct answer admit(struct cluster *c, const struct access_token *draft,
 			   const Hv__AccessLoginAdd *cmd)
 {
+	enum login_source source = draft->source;
 	struct answer a;
 
-	if (!is_well_formed(c, cmd))
+	if (!is_well_formed(c, cmd) || !entry_is_well_formed(draft))
 		return answer_no(HV_BAD_INPUT, NULL,
 				 "the login's user, groups or hash are malformed");
 	a = source == SOURCE_LOCAL ? user_judge_login(c, cmd) : answer_ok(0);
+	if (a.rc == HV_OK)
+		a = factor_judge_login(c, draft, cmd);
 	if (a.rc != HV_OK)
 		return a;
-	if (!has_grant(c, source, cmd->name, cmd->groups, cmd->n_groups))
+	if (!has_grant(c, draft))
 		return answer_no_grant(cmd, source);
 	make_room(c, &(struct login_who){.name = cmd->name, .source = source});
 	if (c->api.n_logins == LOGINS_MAX)
@@ -281,7 +314,7 @@ struct answer admin_access_login_add(struct cluster *c, const char *actor,
 	uint32_t source = gate_open(c, GATE_PASSWORDS) ? cmd->source : SOURCE_PROVIDER;
 	struct api *api = &c->api;
 	uint32_t valid_s = valid_s_of(api, source, cmd);
-	struct access_token *login;
+	struct access_token draft = login_draft(source, cmd), *login;
 	struct answer a;
 
 	if (!valid_s)
@@ -289,11 +322,14 @@ struct answer admin_access_login_add(struct cluster *c, const char *actor,
 				 source == SOURCE_LOCAL	 ? "user"
 				 : source == SOURCE_LDAP ? "directory"
 							 : "login provider");
-	a = admit(c, source, cmd);
+	if (source != SOURCE_LDAP || !gate_open(c, GATE_FACTORS)) {
+		draft.entry_id = NULL;
+		draft.n_aliases = 0;
+	}
+	a = admit(c, &draft, cmd);
 	if (a.rc != HV_OK)
 		return a;
-	if (source == SOURCE_LOCAL)
-		user_take_login(c, cmd);
+	factor_take_login(c, &draft, cmd);
 	login = record_list_insert(&api->logins, &api->n_logins, sizeof(*login),
 				   login_place(api, cmd->hash));
 	*login = (struct access_token){.name = hv_xstrndup(cmd->hash, LOGIN_ID_LEN),
@@ -304,6 +340,8 @@ struct answer admin_access_login_add(struct cluster *c, const char *actor,
 				       .created_by = hv_xstrdup(""),
 				       .user = hv_xstrdup(cmd->name),
 				       .source = source};
+	text_set_optional(&login->entry_id, draft.entry_id);
+	texts_set(&login->aliases, &login->n_aliases, draft.aliases, draft.n_aliases);
 	keep_groups(c, cmd, login);
 	api->logins_digest += record_hash(1, &record_access_token, login);
 	return a;
