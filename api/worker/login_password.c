@@ -56,9 +56,7 @@ static Hv__LoginForm *read_form(struct call *call)
 	return has_passed(call, result) ? steal_ptr(result->form) : NULL;
 }
 
-/* One try of a password. */
-struct
-try {
+struct password_try {
 	struct call *call;
 	Hv__LoginForm *form;
 	const Hv__AccessCredentialsResponse *known;
@@ -67,7 +65,7 @@ try {
 };
 
 /* api-login gets only the secrets that this step needs. */
-static Hv__LoginResult *run_check(const struct try *t, Hv__AccessCredentialsResponse known,
+static Hv__LoginResult *run_check(const struct password_try *t, Hv__AccessCredentialsResponse known,
 				  Hv__LoginJob job)
 {
 	if (!t->by_directory || job.password_is_right)
@@ -80,7 +78,7 @@ static Hv__LoginResult *run_check(const struct try *t, Hv__AccessCredentialsResp
 }
 
 /* Counts the try for `name`. NULL: that name must wait. */
-static Hv__LoginResult *run_braked(const struct try *t, int brake, const char *name,
+static Hv__LoginResult *run_braked(const struct password_try *t, int brake, const char *name,
 				   struct brake_key *ret_key, unsigned *ret_wait_s)
 {
 	_cleanup_free_ char *who = login_user_who(t->form->source, name);
@@ -102,7 +100,8 @@ static void end_try(int brake, const struct brake_key *key, const Hv__LoginResul
  * The directory knows the user by another name, whose brake counts the try, too. Its wait is not told,
  * because that would show that two names are one user, who exists.
  */
-static Hv__LoginResult *run_under_own_name(const struct try *t, int brake, const char *name)
+static Hv__LoginResult *run_under_own_name(const struct password_try *t, int brake,
+					   const char *name)
 {
 	struct brake_key key;
 	unsigned wait_s;
@@ -126,7 +125,7 @@ static Hv__LoginResult *run_under_own_name(const struct try *t, int brake, const
 }
 
 /* Active Directory ignores what stands before the backslash. */
-static const char *typed_name(const struct try *t)
+static const char *typed_name(const struct password_try *t)
 {
 	const char *slash = strchr(t->form->user, '\\');
 
@@ -136,7 +135,7 @@ static const char *typed_name(const struct try *t)
 		   : t->form->user;
 }
 
-static Hv__LoginResult *check_password(const struct try *t)
+static Hv__LoginResult *check_password(const struct password_try *t)
 {
 	_cleanup_close_ int brake = open(BRAKE_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	struct brake_key key;
@@ -160,7 +159,7 @@ static Hv__LoginResult *check_password(const struct try *t)
 }
 
 /* `user` has the name and the groups, and `checked` the verdict on the codes. */
-static void answer_checked(const struct try *t, const Hv__LoginResult *user,
+static void answer_checked(const struct password_try *t, const Hv__LoginResult *user,
 			   const Hv__LoginResult *checked, uint64_t factor_generation)
 {
 	json_auto_t *answer =
@@ -185,7 +184,7 @@ static void answer_checked(const struct try *t, const Hv__LoginResult *user,
 }
 
 /* Only the directory's answer says whose second factor it is, and which roles the user has. */
-static void check_factor_of_entry(const struct try *t, const Hv__LoginResult *user)
+static void check_factor_of_entry(const struct password_try *t, const Hv__LoginResult *user)
 {
 	Hv__AccessLoginAdd found = HV__ACCESS_LOGIN_ADD__INIT;
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
@@ -223,7 +222,7 @@ static bool await_directory_place(struct call *call, int places)
 	return false;
 }
 
-static Hv__LoginResult *ask_directory(const struct try *t)
+static Hv__LoginResult *ask_directory(const struct password_try *t)
 {
 	_cleanup_close_ int places =
 	    open(DIRECTORY_PLACES_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
@@ -231,7 +230,7 @@ static Hv__LoginResult *ask_directory(const struct try *t)
 	return await_directory_place(t->call, places) ? check_password(t) : NULL;
 }
 
-static void answer_try(const struct try *t, bool is_offer)
+static void answer_try(const struct password_try *t, bool is_offer)
 {
 	_cleanup_message_ Hv__LoginResult *result =
 	    is_offer	      ? run_check(t, *t->known, (Hv__LoginJob)HV__LOGIN_JOB__INIT)
@@ -252,7 +251,7 @@ void login_answer_password(struct call *call)
 	bool is_ldap = form && form->source == SOURCE_LDAP;
 	_cleanup_response_ Hv__ControlResponse *r =
 	    form ? login_ask_credentials(call, is_ldap ? "" : form->user, NULL) : NULL;
-	struct try t = {.call = call, .form = form};
+	struct password_try t = {.call = call, .form = form};
 	bool is_offer;
 
 	if (!r)
