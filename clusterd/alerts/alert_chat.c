@@ -221,3 +221,42 @@ char *chat_error_code(const char *format, const char *answer)
 		   ? hv_xstrdup(word)
 		   : NULL;
 }
+
+/* Discord names a bad field's fault in {"errors": {FIELD: {"_errors": [{"message": TEXT}]}}}. */
+static void add_field_errors(struct buffer *said, json_t *errors)
+{
+	const char *field;
+	json_t *value;
+
+	json_object_foreach(errors, field, value)
+	{
+		const char *text =
+		    alert_text(json_array_get(json_object_get(value, "_errors"), 0), "message");
+
+		buffer_join(said, "; ", "%s%s%s", field, *text ? ": " : "", text);
+	}
+}
+
+/* Teams and Discord call it "message", and ntfy "error". A web page is left out. */
+char *chat_error_text(const char *format, const char *answer)
+{
+	static const char *const keys[] = {"message", "error", "error_description", "description",
+					   "detail"};
+	json_auto_t *document = json_loads(answer, 0, NULL);
+	const json_t *error = json_object_get(document, "error");
+	_cleanup_free_ char *code = chat_error_code(format, answer);
+	struct buffer said = {0};
+
+	if (!json_is_object(document))
+		return code || !*answer || answer[strspn(answer, " \t\r\n")] == '<'
+			   ? NULL
+			   : hv_xstrdup(answer);
+	for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
+		const char *text = alert_text(json_is_object(error) ? error : document, keys[i]);
+
+		if (*text)
+			buffer_join(&said, "; ", "%s", text);
+	}
+	add_field_errors(&said, json_object_get(document, "errors"));
+	return said.data;
+}

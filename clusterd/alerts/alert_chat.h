@@ -21,5 +21,7 @@ bool alert_chat(const json_t *alert, const char *format, struct chat_post *ret);
 void chat_post_done(struct chat_post *post);
 /* The error code in the body of a service's refusal, or NULL. Never a sentence. The caller frees. */
 char *chat_error_code(const char *format, const char *answer);
+/* The sentence there, or NULL. It may quote secrets (base/refusal_text.h). The caller frees. */
+char *chat_error_text(const char *format, const char *answer);
 
 #endif

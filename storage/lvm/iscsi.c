@@ -4,6 +4,7 @@
 #include "base/child.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "base/utf8.h"
 #include "proto/ids.h"
 #include "proto/message.h"
 #include "storage/lvm/sysfs.h"
@@ -111,7 +112,7 @@ bool iscsi_fail(struct iscsi_failure *f, const char *state, const char *fmt, ...
 	va_start(ap, fmt);
 	vsnprintf(f->why, sizeof(f->why), fmt, ap);
 	va_end(ap);
-	hv_text_flatten(f->why);
+	hv_text_flatten(utf8_clean(f->why));
 	return false;
 }
 

@@ -71,7 +71,29 @@ Test(alert_chat, a_card_has_the_keys_that_a_workflows_schema_requires)
 	assert_has(schema, "adaptive-card.json");
 }
 
-Test(alert_chat, of_a_refusal_only_the_code_is_told)
+Test(alert_chat, the_sentence_of_a_refusal_is_found)
+{
+	static const char *const cases[][3] = {
+	    {"teams", "{\"error\": {\"code\": \"A\", \"message\": \"no card\"}}", "no card"},
+	    {"discord",
+	     "{\"message\": \"Bad\", \"errors\": {\"content\": {\"_errors\": [{\"message\": "
+	     "\"long\"}]}}}",
+	     "Bad; content: long"},
+	    {"ntfy", "{\"code\": 40301, \"error\": \"forbidden\"}", "forbidden"},
+	    {"webhook", "the queue is full", "the queue is full"},
+	    {"slack", "invalid_payload", ""},
+	    {"webhook", "\n<html>", ""},
+	    {"webhook", "{\"message\": 1, \"errors\": [2]}", ""},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_free_ char *text = chat_error_text(cases[i][0], cases[i][1]);
+
+		cr_expect_str_eq(text ? text : "", cases[i][2]);
+	}
+}
+
+Test(alert_chat, the_code_of_a_refusal_is_found)
 {
 	static const char *const cases[][3] = {
 	    {"teams", "{\"error\": {\"code\": \"TriggerInputSchemaMismatch\"}}",
