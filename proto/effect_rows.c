@@ -43,6 +43,8 @@
 	X(STORAGE_REMOVE,          PLACES, 0) \
 	X(ARRAY_ADD,               0, 0) \
 	X(ARRAY_REMOVE,            0, 0) \
+	X(PROXY_SET,               0, 0) \
+	X(PROXY_REMOVE,            0, 0) \
 	X(PATHS_RECOUNT,           0, 0) \
 	X(STORAGE_DRAIN,           TOPIC(DATA), DISKS) \
 	X(STORAGE_DRAIN_STEP,      0, 0) \

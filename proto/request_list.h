@@ -51,6 +51,8 @@ enum request_node { ANY_NODE, ACTIVE_NODE };
 	ANSWER(CHECK,           check,           CheckRequest,     ANY_NODE,    ADMIN) \
 	ANSWER(ARRAY_LIST,      array_list,      ArrayListRequest,  ANY_NODE,   VIEWER) \
 	ANSWER(SECURE_BOOT,     secure_boot,     SecureBootRequest, ANY_NODE,   VIEWER) \
+	ANSWER(PROXY,           proxy,           ProxyRequest,     ANY_NODE,    VIEWER) \
+	ANSWER(PROXY_ACCESS,    proxy_access,    ProxyRequest,     ANY_NODE,    ADMIN) \
 	ANSWER(QUORUM,          quorum,          QuorumRequest,    ANY_NODE,    VIEWER) \
 	ANSWER(UPGRADE,         upgrade,         UpgradeRequest,   ANY_NODE,    VIEWER) \
 	ANSWER(RING,            ring,            RingRequest,      ANY_NODE,    VIEWER) \

@@ -2,6 +2,7 @@
 #include "api/login/flow.h"
 
 #include "api/login/claims.h"
+#include "base/refusal_text.h"
 #include "base/sha256.h"
 #include "base/utf8.h"
 #include "proto/api.h"
@@ -13,6 +14,7 @@
 #include <nettle/base64.h>
 
 #define DOWN_HINT "later, or log in with an access token"
+#define REASON_MAX 300
 #define AUTH_METHODS "token_endpoint_auth_methods_supported"
 
 struct flow {
@@ -74,6 +76,34 @@ static void add_redirect(const struct flow *f, struct buffer *form)
 
 /* ---- the provider */
 
+static const char *returned(const struct flow *f, const char *name)
+{
+	for (size_t i = 0; i < f->job->n_query; i++)
+		if (strcmp(f->job->query[i]->name, name) == 0)
+			return f->job->query[i]->value;
+	return "";
+}
+
+/* For the log and for administrators. The description may quote the request, with its secrets. */
+static void keep_reason(struct flow *f, const struct login_request *request, const char *error,
+			const char *description)
+{
+	_cleanup_free_ char *said =
+	    hv_xasprintf("%s%s%s", error, *description ? ": " : "", description);
+	_cleanup_buffer_ struct buffer secrets = {0};
+	_cleanup_free_ char *text = NULL, *reason = NULL;
+
+	if (!*said)
+		return;
+	buffer_printf(&secrets, "%s\n", f->provider->client_secret);
+	login_add_escaped(&secrets, f->provider->client_secret);
+	buffer_printf(&secrets, "\n%s\n%s", request->authorization ? request->authorization : "",
+		      returned(f, "code"));
+	text = refusal_text(said, secrets.data, REASON_MAX);
+	reason = hv_xasprintf("the provider has said: %s", text);
+	message_set(&f->result->reason, reason);
+}
+
 /* NULL: refused. */
 static json_t *fetch_object(struct flow *f, const struct login_request *request)
 {
@@ -85,10 +115,14 @@ static json_t *fetch_object(struct flow *f, const struct login_request *request)
 
 	if (status == 200 && json_is_object(object))
 		return json_incref(object);
-	if (!status)
+	if (status == LOGIN_PROXY_FAILED)
+		message_set(&f->result->reason, text);
+	else
+		keep_reason(f, request, error, claim_text(object, "error_description"));
+	if (status <= 0)
 		login_refuse(f->result, HV_TRY_AGAIN, DOWN_HINT,
 			     "the login provider cannot be asked at %.200s: %.256s", request->url,
-			     text);
+			     status ? "the connection has failed" : text);
 	else if (request->form && strcmp(error, "invalid_client") == 0)
 		login_refuse(f->result, HV_BAD_TOKEN, LOGIN_SETTINGS_HINT,
 			     "the provider does not accept the cluster's client id or secret");
@@ -198,14 +232,6 @@ static void begin(struct flow *f)
 
 /* ---- back from the provider */
 
-static const char *returned(const struct flow *f, const char *name)
-{
-	for (size_t i = 0; i < f->job->n_query; i++)
-		if (strcmp(f->job->query[i]->name, name) == 0)
-			return f->job->query[i]->value;
-	return "";
-}
-
 /* The state comes first, so that no stranger's link puts its words on the login screen. */
 static bool check_return(struct flow *f)
 {
@@ -220,6 +246,8 @@ static bool check_return(struct flow *f)
 		return login_refuse(f->result, HV_BAD_TOKEN, LOGIN_AGAIN_HINT,
 				    "the login comes from another issuer, '%.200s'",
 				    returned(f, "iss"));
+	keep_reason(f, &(struct login_request){0}, returned(f, "error"),
+		    returned(f, "error_description"));
 	if (*returned(f, "error"))
 		return login_refuse(
 		    f->result, HV_BAD_TOKEN, LOGIN_AGAIN_HINT,

@@ -16,6 +16,7 @@ struct login_request {
 	const char *authorization; /* the header's value; may be NULL */
 	const char *form;	   /* NULL: GET */
 };
+#define LOGIN_PROXY_FAILED (-1) /* as 0, but only administrators may read why */
 /* Returns the HTTP status, and fills `body`. 0: there is no answer, and `body` says why. */
 typedef long login_fetch_fn(void *user, const struct login_request *request, struct buffer *body);
 

@@ -10,6 +10,7 @@
 #include "api/login/form.h"
 #include "api/login/user.h"
 #include "base/clock.h"
+#include "base/curl_proxy.h"
 #include "base/curl_trust.h"
 #include "cli/login/job.h"
 #include "proto/api.h"
@@ -25,6 +26,7 @@
 struct link {
 	CURL *curl;
 	const char *ca;
+	const Hv__Proxy *proxy; /* may be NULL */
 	uint64_t until_ms;
 	char error[CURL_ERROR_SIZE];
 };
@@ -55,6 +57,7 @@ static const char *cause_of(const struct link *l, CURLcode rc)
 static long fetch(void *user, const struct login_request *request, struct buffer *body)
 {
 	struct curl_slist *headers = curl_slist_append(NULL, "Accept: application/json");
+	_cleanup_free_ char *of_proxy = NULL;
 	struct link *l = user;
 	uint64_t now_ms = mono_ms();
 	long status = 0;
@@ -67,7 +70,7 @@ static long fetch(void *user, const struct login_request *request, struct buffer
 		headers = curl_slist_append(headers, line);
 	}
 	curl_easy_reset(l->curl);
-	curl_easy_setopt(l->curl, CURLOPT_URL, request->url);
+	curl_proxy_aim(l->curl, l->proxy, request->url);
 	curl_easy_setopt(l->curl, CURLOPT_PROTOCOLS_STR, "https");
 	curl_easy_setopt(l->curl, CURLOPT_USERAGENT, "hvcluster");
 	curl_easy_setopt(l->curl, CURLOPT_HTTPHEADER, headers);
@@ -82,11 +85,29 @@ static long fetch(void *user, const struct login_request *request, struct buffer
 	if (rc == CURLE_OK) {
 		curl_easy_getinfo(l->curl, CURLINFO_RESPONSE_CODE, &status);
 	} else {
+		of_proxy = curl_proxy_failure(l->curl, l->proxy, request->url, rc);
+		status = of_proxy ? LOGIN_PROXY_FAILED : 0;
 		buffer_done(body);
-		buffer_printf(body, "%s", cause_of(l, rc));
+		buffer_printf(body, "%s", of_proxy ? of_proxy : cause_of(l, rc));
 	}
 	curl_slist_free_all(headers);
 	return status;
+}
+
+/* A command's check must not follow the administrator's shell, because logins do not. */
+static void take_way(struct link *l, const Hv__ProxyAccess *way)
+{
+	l->proxy = way->proxy;
+	for (const char *const *name = proxy_variables; *name; name++)
+		unsetenv(*name);
+	for (size_t i = 0; i < way->n_environment; i++) {
+		_cleanup_free_ char *name = hv_xstrdup(way->environment[i]);
+		char *value = name;
+
+		strsep(&value, "=");
+		if (value)
+			setenv(name, value, 1);
+	}
 }
 
 static bool give_up_root(void)
@@ -141,6 +162,8 @@ static Hv__LoginResult *do_job(void)
 	if (!job->provider)
 		return do_password_job(job);
 	link.ca = job->provider->ca;
+	if (job->way)
+		take_way(&link, job->way);
 	link.curl = curl_easy_init();
 	hv_assert(link.curl);
 	result = login_flow(job, wall_ms() / 1000, fetch, &link);

@@ -104,12 +104,32 @@ bool login_add(struct call *call, const Hv__LoginResult *result, Hv__AccessLogin
 	return true;
 }
 
+/* NULL: clusterd does not tell, as one of an earlier release. */
+static Hv__ProxyAccess *ask_way(const struct call *call)
+{
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	_cleanup_(client_done) struct client client = {0};
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	Hv__ProxyRequest body = HV__PROXY_REQUEST__INIT;
+
+	client_use_token(NULL);
+	request.version = HV_IPC_VERSION;
+	request.body_case = HV__CONTROL_REQUEST__BODY_PROXY_ACCESS;
+	request.proxy_access = &body;
+	if (client_ask(&client, call->service, &request, ASK_MS, &r) != CLIENT_ANSWERED ||
+	    r->body_case != HV__CONTROL_RESPONSE__BODY_PROXY_ACCESS)
+		return NULL;
+	return steal_ptr(r->proxy_access);
+}
+
 /* NULL: the call was refused. */
 static Hv__LoginResult *ask_provider(struct call *call, Hv__LoginProvider *provider, char *seed)
 {
 	_cleanup_message_ Hv__LoginResult *result = NULL;
+	_cleanup_message_ Hv__ProxyAccess *way = ask_way(call);
 	Hv__LoginJob job = HV__LOGIN_JOB__INIT;
 
+	job.way = way;
 	job.step = call->request->login;
 	job.provider = provider;
 	job.origin = call->request->origin;
@@ -117,6 +137,8 @@ static Hv__LoginResult *ask_provider(struct call *call, Hv__LoginProvider *provi
 	job.query = call->request->query;
 	job.n_query = call->request->n_query;
 	result = login_job_run(&job, call->fd);
+	if (*result->reason)
+		call_add_log_line(call, result->reason);
 	if (result->rc == HV_OK)
 		return steal_ptr(result);
 	call_refuse(call, 0, result->rc == HV_BAD_TOKEN ? HV_BAD_TOKEN : HV_TRY_AGAIN, result->hint,

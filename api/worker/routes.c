@@ -73,6 +73,9 @@ static const struct {
 	{"token", "POST", "join-tokens"},
 	{"api show", "GET", "api"},
 	{"api set", "PATCH", "api"},
+	{"proxy show", "GET", "proxy"},
+	{"proxy set", "PATCH", "proxy"},
+	{"proxy remove", "DELETE", "proxy"},
 };
 
 static const struct {

@@ -345,7 +345,7 @@ enum hv_rc target_open_s3(const Hv__BackupTarget *config, struct target **ret, c
 	struct s3 *s = hv_xcalloc(1, sizeof(*s));
 	s->target.kind = config->as_of_s ? &s3_view_kind : &s3_kind;
 	s->view = config->as_of_s ? s3_view_new(config->as_of_s) : NULL;
-	s->server = s3_server_new(&s->target, tls, host, &key);
+	s->server = s3_server_new(&s->target, tls, host, &key, config->proxy);
 	s->location = steal_ptr(location);
 	s->host_is_bucket = !rest;
 	s->path = rest ? hv_xasprintf("%s/", rest) : hv_xstrdup("");

@@ -9,7 +9,9 @@
 
 #include "backup/target/s3_pool.h"
 #include "base/clock.h"
+#include "base/curl_proxy.h"
 #include "base/text.h"
+#include "proto/message.h"
 
 #define CONNECT_TIMEOUT_S 10L
 /* A transfer ends if it is slower than this for so long. */
@@ -25,6 +27,7 @@ struct s3_server {
 	bool tls;
 	char *host;
 	struct s3_key key;
+	Hv__Proxy *proxy; /* may be NULL */
 	atomic_bool wants_virtual_host;
 	struct s3_pace *pace;
 	struct s3_pool *pool;
@@ -41,7 +44,7 @@ struct transfer {
 	CURL *curl;
 	const struct s3_request *request;
 	struct sending *sending;
-	const char *host, *path;
+	const char *host, *path, *url;
 	curl_off_t moved;
 	long status;
 	uint64_t skipped;
@@ -58,7 +61,7 @@ static void init_libraries(void)
 }
 
 struct s3_server *s3_server_new(const struct target *target, bool tls, const char *host,
-				const struct s3_key *key)
+				const struct s3_key *key, const Hv__Proxy *proxy)
 {
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
 	struct s3_server *server = hv_xcalloc(1, sizeof(*server));
@@ -68,6 +71,7 @@ struct s3_server *s3_server_new(const struct target *target, bool tls, const cha
 	server->host = hv_xstrdup(host);
 	server->key =
 	    (struct s3_key){hv_xstrdup(key->region), hv_xstrdup(key->id), hv_xstrdup(key->secret)};
+	server->proxy = proxy ? message_copy(&proxy->base) : NULL;
 	server->pace = s3_pace_new(target);
 	server->pool = s3_pool_new();
 	return server;
@@ -79,6 +83,7 @@ void s3_server_free(struct s3_server *server)
 		return;
 	s3_pool_free(server->pool);
 	s3_pace_free(server->pace);
+	message_freep(&server->proxy);
 	free(server->host);
 	free(server->key.region);
 	free(server->key.id);
@@ -204,23 +209,13 @@ static struct curl_slist *make_headers(const struct s3_server *server, const str
 	return headers;
 }
 
-static bool is_loopback(const char *host)
-{
-	_cleanup_free_ char *name = hv_xasprintf(".%.*s", (int)strcspn(host, ":"), host);
-
-	return text_starts(host, "127.") || text_starts(host, "[::1]") ||
-	       text_ends(name, ".localhost");
-}
-
 /* By default libcurl verifies certificates, follows no redirect, and reads no .netrc. */
 static CURLcode perform(const struct s3_server *server, struct transfer *x)
 {
 	const struct s3_request *r = x->request;
 	struct curl_slist *headers = make_headers(server, x);
-	_cleanup_free_ char *url = hv_xasprintf("%s://%s%s%s%s", server->tls ? "https" : "http",
-						x->host, x->path, *r->query ? "?" : "", r->query);
 
-	curl_easy_setopt(x->curl, CURLOPT_URL, url);
+	curl_proxy_aim(x->curl, server->proxy, x->url);
 	curl_easy_setopt(x->curl, CURLOPT_PROTOCOLS_STR, "http,https");
 	curl_easy_setopt(x->curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
 	curl_easy_setopt(x->curl, CURLOPT_CUSTOMREQUEST, r->method);
@@ -237,7 +232,7 @@ static CURLcode perform(const struct s3_server *server, struct transfer *x)
 	curl_easy_setopt(x->curl, CURLOPT_XFERINFOFUNCTION, note_bytes);
 	curl_easy_setopt(x->curl, CURLOPT_XFERINFODATA, x);
 	curl_easy_setopt(x->curl, CURLOPT_NOPROGRESS, 0L);
-	if (is_loopback(server->host))
+	if (url_is_loopback(x->url)) /* also with a proxy in the environment */
 		curl_easy_setopt(x->curl, CURLOPT_PROXY, "");
 	if (strcmp(r->method, "PUT") == 0) {
 		curl_easy_setopt(x->curl, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)r->body.len);
@@ -305,6 +300,23 @@ static enum hv_rc judge(struct transfer *x, struct s3_reply *ret, char **ret_why
 	return s3_error_is_transient(&ret->error) ? HV_TRY_AGAIN : rc;
 }
 
+/* Likewise. An error in S3's own form is the server's, whatever its status. */
+static enum hv_rc explain(const struct s3_server *server, struct transfer *x, CURLcode code,
+			  struct s3_reply *ret, char **ret_why)
+{
+	enum hv_rc rc =
+	    code == CURLE_OK ? judge(x, ret, ret_why) : explain_network(x, code, ret_why);
+	char *of_proxy = rc == HV_OK || *ret->error.code
+			     ? NULL
+			     : curl_proxy_failure(x->curl, server->proxy, x->url, code);
+
+	if (!of_proxy)
+		return rc;
+	free(*ret_why);
+	*ret_why = of_proxy;
+	return proxy_has_refused(curl_proxy_outcome(x->curl, x->url, code)) ? HV_FAILED : rc;
+}
+
 /* RFC 9110, 10.2.3: seconds or a date. A date is of the server's clock, which may differ. */
 static uint64_t retry_after_s(const struct transfer *x)
 {
@@ -335,9 +347,13 @@ static enum hv_rc try_once(struct s3_server *server, const struct s3_request *re
 			     .host = is_virtual ? virtual_host : server->host,
 			     .path = is_virtual ? in_bucket : request->path,
 			     .body = {hv_xcalloc(1, 1), 0}};
+	_cleanup_free_ char *url =
+	    hv_xasprintf("%s://%s%s%s%s", server->tls ? "https" : "http", x.host, x.path,
+			 *request->query ? "?" : "", request->query);
+
+	x.url = url;
 	CURLcode code = perform(server, &x);
-	enum hv_rc rc =
-	    code == CURLE_OK ? judge(&x, ret, ret_why) : explain_network(&x, code, ret_why);
+	enum hv_rc rc = explain(server, &x, code, ret, ret_why);
 	uint64_t wait_s = rc == HV_TRY_AGAIN ? retry_after_s(&x) : 0;
 	bool another_way = is_untrusted(code) && s3_pool_drop_anchors(connection);
 

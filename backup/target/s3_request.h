@@ -31,9 +31,9 @@ struct s3_reply {
 	bool by_minio;	       /* says the header Server */
 };
 
-/* `host` may end in ":PORT". Borrows `target`, and copies the others. */
+/* `host` may end in ":PORT", and `proxy` be NULL. Borrows `target`, and copies the others. */
 struct s3_server *s3_server_new(const struct target *target, bool tls, const char *host,
-				const struct s3_key *key);
+				const struct s3_key *key, const Hv__Proxy *proxy);
 void s3_server_free(struct s3_server *server);
 
 /* False for an address, which cannot have a bucket's name before it. */

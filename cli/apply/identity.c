@@ -66,6 +66,7 @@ static bool changes_others(const struct plan *plan, const json_t *want)
 	if (selects && vm_tags_are_used(plan->present, json_object_get(want, "tags")))
 		return true;
 	return plan->kind == &kind_fence_devices || plan->kind == &kind_zones ||
+	       plan->kind == &kind_proxy ||
 	       (plan->kind->named_by_vm && !identity_is_new(plan, &kind_vms, plan->name));
 }
 

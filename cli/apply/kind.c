@@ -6,11 +6,12 @@
 const struct kind *kind_at(size_t i)
 {
 	static const struct kind *const kinds[] = {
-	    &kind_settings,	    &kind_fence_devices,   &kind_zones,	   &kind_arrays,
-	    &kind_storages,	    &kind_networks,	   &kind_devices,  &kind_alerts,
-	    &kind_projects,	    &kind_firewall_groups, &kind_vms,	   &kind_rules,
-	    &kind_backup_targets,   &kind_backup_jobs,	   &kind_replicas, &kind_grants,
-	    &kind_boot_certificates};
+	    &kind_settings, &kind_proxy,	   &kind_fence_devices,
+	    &kind_zones,    &kind_arrays,	   &kind_storages,
+	    &kind_networks, &kind_devices,	   &kind_alerts,
+	    &kind_projects, &kind_firewall_groups, &kind_vms,
+	    &kind_rules,    &kind_backup_targets,  &kind_backup_jobs,
+	    &kind_replicas, &kind_grants,	   &kind_boot_certificates};
 
 	return i < ARRAY_SIZE(kinds) ? kinds[i] : NULL;
 }

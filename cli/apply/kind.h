@@ -49,7 +49,7 @@ struct kind {
 extern const struct kind kind_settings, kind_fence_devices, kind_zones, kind_arrays, kind_storages,
     kind_networks, kind_devices, kind_alerts, kind_vms, kind_rules, kind_backup_targets,
     kind_backup_jobs, kind_replicas, kind_projects, kind_grants, kind_boot_certificates,
-    kind_firewall_groups;
+    kind_firewall_groups, kind_proxy;
 
 /* In the order of the document. NULL: there are no more, or there is no such kind. */
 const struct kind *kind_at(size_t i);

@@ -19,6 +19,7 @@
 #include "resource/state/login_directory.h"
 #include "resource/state/login_user.h"
 #include "resource/state/network.h"
+#include "resource/state/proxy.h"
 
 #include <string.h>
 
@@ -119,6 +120,16 @@ Hv__Command *backup_array(const struct disk_array *a)
 
 	cmd->body_case = HV__COMMAND__BODY_ARRAY_ADD;
 	cmd->array_add = disk_array_command(a);
+	return cmd;
+}
+
+Hv__Command *backup_proxy(const struct cluster *c)
+{
+	Hv__Proxy *proxy = cluster_proxy(c);
+	Hv__Command *cmd = proxy ? command_new(HV__COMMAND__BODY_PROXY_SET) : NULL;
+
+	if (cmd)
+		cmd->proxy_set->proxy = proxy;
 	return cmd;
 }
 
@@ -572,6 +583,7 @@ static void add_storages(Hv__Backup *b, const struct cluster *c)
 Hv__Backup *backup_of(const struct cluster *c, const char *cluster_name, uint64_t now_wall_ms)
 {
 	Hv__Backup *b = message_of_type(&hv__backup__descriptor);
+	Hv__Command *proxy = backup_proxy(c);
 
 	b->cluster = hv_xstrdup(cluster_name);
 	b->level = cluster_feature(c);
@@ -581,6 +593,8 @@ Hv__Backup *backup_of(const struct cluster *c, const char *cluster_name, uint64_
 		b->index = cluster_index(c);
 	}
 	add_settings(b, c);
+	if (proxy)
+		APPEND(b, commands, proxy);
 	add_zone(b, NULL, cluster_host_list(c)->device_zone);
 	for (size_t i = 0; i < cluster_node_count(c); i++)
 		if (cluster_node_at(c, i)->configured)

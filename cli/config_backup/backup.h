@@ -27,6 +27,7 @@ Hv__Command *backup_receiver(const struct cluster *c, const char *name);
 struct network;
 struct disk_array;
 Hv__Command *backup_array(const struct disk_array *a);
+Hv__Command *backup_proxy(const struct cluster *c); /* NULL: there is none */
 Hv__Command *backup_network(const struct network *net);
 struct firewall_group;
 Hv__Command *backup_firewall_group(const struct firewall_group *g);

@@ -10,6 +10,7 @@
 #include "resource/controller/access/admin_grant.h"
 #include "resource/state/alert.h"
 #include "resource/state/device.h"
+#include "proto/proxy.h"
 #include "resource/state/boot_certificate.h"
 #include "resource/state/disk_array.h"
 #include "resource/state/login_directory.h"
@@ -135,6 +136,7 @@ bool backup_command_is_valid(Hv__Command *cmd)
 		boot_certificate_add_is_valid(cmd->boot_certificate_add)) ||
 	       (kind == HV__COMMAND__BODY_ALERT_ADD && !alert_add_fault(cmd->alert_add)) ||
 	       (kind == HV__COMMAND__BODY_ARRAY_ADD && !array_add_fault(cmd->array_add)) ||
+	       (kind == HV__COMMAND__BODY_PROXY_SET && !proxy_fault(cmd->proxy_set->proxy)) ||
 	       (kind == HV__COMMAND__BODY_NETWORK_ADD && !network_add_fault(cmd->network_add)) ||
 	       (kind == HV__COMMAND__BODY_FIREWALL_SET && is_new_group(cmd->firewall_set)) ||
 	       (kind == HV__COMMAND__BODY_DEVICE_ADD && !named_device_fault(cmd->device_add)) ||

@@ -7,6 +7,7 @@
 #include "resource/controller/admission.h"
 #include "resource/state/alert.h"
 #include "resource/state/device.h"
+#include "proto/proxy.h"
 #include "resource/state/boot_certificate.h"
 #include "resource/state/disk_array.h"
 #include "resource/state/level.h"
@@ -286,6 +287,26 @@ static void plan_target(struct planner *p, Hv__Command *cmd)
 		decide(step, RESTORE_ADD, "%s", saved->location);
 }
 
+/* The saved proxy may be lost with its site, and must not cut off a bucket that works without it. */
+static void plan_proxy(struct planner *p, Hv__Command *cmd)
+{
+	const Hv__Proxy *saved = cmd->proxy_set->proxy;
+	struct restore_step *step = step_new(p, cmd, hv_xstrdup("proxy"));
+	Hv__Command *present = backup_proxy(p->c);
+
+	if (present) {
+		compare(step, present);
+		return;
+	}
+	decide(step, RESTORE_ADD, "%s", saved->url);
+	for (size_t i = 0; i < cluster_backup_target_count(p->c); i++)
+		if (proxy_takes_location(saved, cluster_backup_target_at(p->c, i)->location))
+			decide(step, RESTORE_KEEP,
+			       "%s is not set, because target %s works without it; see 'hvcluster "
+			       "help proxy set'",
+			       saved->url, cluster_backup_target_at(p->c, i)->name);
+}
+
 static void plan_boot_certificate(struct planner *p, Hv__Command *cmd)
 {
 	const Hv__BootCertificate *saved = cmd->boot_certificate_add->certificates[0];
@@ -419,6 +440,8 @@ void restore_plan_init(struct restore_plan *ret, Hv__Backup *b, const struct clu
 			plan_level(&p, cmd);
 		else if (kind == HV__COMMAND__BODY_FENCE_ADD && all)
 			plan_device(&p, cmd);
+		else if (kind == HV__COMMAND__BODY_PROXY_SET && all)
+			plan_proxy(&p, cmd);
 		else if (kind == HV__COMMAND__BODY_ARRAY_ADD && all)
 			plan_array(&p, cmd);
 		else if (kind == HV__COMMAND__BODY_STORAGE_ADD && all)

@@ -3,6 +3,8 @@
 
 #include "base/child.h"
 #include "cli/image/lookup.h"
+#include "cli/proxy/way.h"
+#include "proto/message.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -28,11 +30,12 @@ static int start_curl(const char *url, struct source *s)
 {
 	/* clang-format off */
 	const char *const argv[] = {
-		"curl", "--disable", "--silent", "--show-error", "--fail", "--globoff",
+		"curl", "--disable", "--config", "-", "--silent", "--show-error", "--fail", "--globoff",
 		"--location", "--max-redirs", "10", "--proto", "=http,https",
 		"--connect-timeout", "30", "--speed-limit", "1", "--speed-time", "60",
-		"--dump-header", "/proc/self/fd/3", "--url", url, NULL};
+		"--write-out", "%{stderr}\n" PROXY_WRITE_OUT, "--dump-header", "/proc/self/fd/3", "--url", url, NULL};
 	/* clang-format on */
+	_cleanup_free_ char *config = proxy_curl_config(s->proxy, NULL);
 	int ends[2];
 
 	s->headers = memory_file();
@@ -41,7 +44,8 @@ static int start_curl(const char *url, struct source *s)
 	s->file = fdopen(ends[0], "r");
 	hv_assert(s->file);
 	s->curl = child_start(&(struct child_spec){.argv = argv,
-						   .in = CHILD_NOTHING,
+						   .input = config,
+						   .input_len = strlen(config),
 						   .out = ends[1],
 						   .err = CHILD_KEEP,
 						   .fd3 = fileno(s->headers)});
@@ -65,12 +69,15 @@ static uint64_t announced_bytes(FILE *headers)
 
 static enum hv_rc open_url(struct cli *cli, const char *url, struct source *s)
 {
+	_cleanup_message_ Hv__ProxyAccess *way = NULL;
 	int error, first;
 
 	if (strncasecmp(url, "http:", strlen("http:")) != 0 &&
 	    strncasecmp(url, "https:", strlen("https:")) != 0)
 		return cli_fail(cli, HV_BAD_INPUT, NULL,
 				"a URL must begin with https:// or http://");
+	way = proxy_way(cli);
+	s->proxy = way ? steal_ptr(way->proxy) : NULL;
 	error = start_curl(url, s);
 	if (error)
 		return cli_fail(cli, HV_FAILED,
@@ -85,11 +92,19 @@ static enum hv_rc open_url(struct cli *cli, const char *url, struct source *s)
 }
 
 /* The URL may have a password or a token, so it is not repeated. */
-static enum hv_rc fail_download(struct cli *cli, const char *errors)
+static enum hv_rc fail_download(struct cli *cli, const struct source *s,
+				const struct child_result *r)
 {
+	const char *cause, *errors = r->errors, *last_line = strrchr(errors, '\n');
+	_cleanup_free_ char *url = NULL, *of_proxy = NULL;
+	struct proxy_outcome outcome =
+	    proxy_curl_outcome(last_line ? last_line + 1 : "", r->status, &url);
 	char text[256] = "";
-	const char *cause;
 
+	of_proxy = *url && proxy_takes(s->proxy, url) ? proxy_failure(s->proxy, outcome) : NULL;
+	if (of_proxy)
+		return cli_fail(cli, HV_IO, "hvcluster proxy test URL",
+				"the download has failed: %s", of_proxy);
 	snprintf(text, sizeof(text), "%s", *errors ? errors : "curl was killed");
 	text[strcspn(text, "\n")] = '\0';
 	cause = strstr(text, ") "); /* "curl: (22) " */
@@ -129,12 +144,13 @@ enum hv_rc source_finish(struct cli *cli, struct source *s)
 	if (ferror(s->file))
 		return cli_fail(cli, HV_IO, NULL, "cannot read the image: %s", strerror(errno));
 	r = s->curl ? child_wait(s->curl, CHILD_FOREVER) : NULL;
-	return r && r->status ? fail_download(cli, r->errors) : HV_OK;
+	return r && r->status ? fail_download(cli, s, r) : HV_OK;
 }
 
 void source_done(struct source *s)
 {
 	child_free(s->curl);
+	message_freep(&s->proxy);
 	if (s->file && !s->borrowed)
 		fclose(s->file);
 	if (s->headers)

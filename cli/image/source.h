@@ -21,6 +21,7 @@ struct source {
 	bool borrowed;
 	struct child *curl;
 	FILE *headers;
+	Hv__Proxy *proxy;
 };
 
 /* `word` is a path, "-" or a URL. Waits for a server's first byte. */

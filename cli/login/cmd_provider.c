@@ -7,6 +7,7 @@
 #include "cli/login/given.h"
 #include "cli/login/job.h"
 #include "cli/output/notice.h"
+#include "cli/proxy/way.h"
 #include "cli/stored.h"
 #include "proto/message.h"
 #include "resource/state/login.h"
@@ -130,11 +131,13 @@ static void take_options(const struct options *o, Hv__LoginProvider *p)
 static enum hv_rc check_provider(struct cli *cli, Hv__LoginProvider *p)
 {
 	_cleanup_message_ Hv__LoginResult *result = NULL;
+	_cleanup_message_ Hv__ProxyAccess *way = NULL;
 	const char *fault = login_provider_fault(p);
 	Hv__LoginJob job = HV__LOGIN_JOB__INIT;
 
 	if (fault)
 		return cli_fail(cli, HV_BAD_INPUT, HINT, "%s", fault);
+	job.way = way = proxy_way(cli);
 	job.provider = p;
 	result = login_job_run(&job, -1);
 	if (*result->warning)
@@ -144,8 +147,8 @@ static enum hv_rc check_provider(struct cli *cli, Hv__LoginProvider *p)
 	if (result->rc == HV_FAILED)
 		return cli_fail(cli, HV_FAILED, result->hint, "%s", result->text);
 	return cli_fail(cli, HV_BAD_INPUT,
-			"check " OPT("--issuer") ", and that this host can reach it", "%s",
-			result->text);
+			"check " OPT("--issuer") ", and that this host can reach it", "%s%s%s",
+			result->text, *result->reason ? "; " : "", result->reason);
 }
 
 static enum hv_rc make_change(struct cli *cli, const Hv__LoginProvider *former,

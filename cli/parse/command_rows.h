@@ -37,5 +37,6 @@
 #include "cli/rows/maintenance.h"
 #include "cli/rows/administration.h"
 #include "cli/rows/login.h"
+#include "cli/rows/proxy.h"
 #include "cli/rows/projects.h"
 /* clang-format on */

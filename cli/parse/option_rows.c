@@ -883,6 +883,13 @@ const struct option_row option_rows[N_OPTIONS] = {
 	[OPT_API_NEW_CA] = {"new-ca", 0, FLAG, FIELD(new_ca), 0, 0, NULL,
 		"replace the API's CA; every client then needs the new one"},
 
+	[OPT_PROXY_EXCEPT] = {"except", 0, TEXT, FIELD(proxy_except), 0, 0, "TEXT|none",
+		"the domains, addresses and subnets that hosts reach directly, between commas; replaces the former ones"},
+	[OPT_PROXY_USER] = {"user", 0, TEXT, FIELD(proxy_user), 0, 0, "NAME|none",
+		"log in to the proxy as this user, by Basic authentication"},
+	[OPT_PROXY_PASSWORD] = {"password-file", 0, TEXT, FIELD(password_file), 0, 0, "SECRET_FILE",
+		"the user's password is the one line in this file; '-' is standard input, and asks on a terminal"},
+
 	[OPT_ISSUER] = {"issuer", 0, TEXT, FIELD(issuer), 0, 0, "URL",
 		"the provider's issuer, exactly as its discovery document has it"},
 	[OPT_CLIENT_ID] = {"client-id", 0, TEXT, FIELD(client_id), 0, 0, "NAME",

@@ -453,6 +453,9 @@ enum option_id {
 	OPT_API_CERTIFICATE,
 	OPT_API_KEY,
 	OPT_API_NEW_CA,
+	OPT_PROXY_EXCEPT,
+	OPT_PROXY_USER,
+	OPT_PROXY_PASSWORD,
 	OPT_ISSUER,
 	OPT_CLIENT_ID,
 	OPT_CLIENT_SECRET,
@@ -511,6 +514,7 @@ struct options {
 	    *overridden; /* the name of an option that was given twice, with different values */
 	const char *memory_size, *max_memory, *cloud_init, *user, *network_config, *folder;
 	const char *os, *disk_bus, *nic_model, *boot;
+	const char *proxy_except, *proxy_user;
 	bool bios, secure_boot, no_secure_boot, kek, tpm, no_tpm;
 	struct option_list disk_images, cdroms, ips, gateways, dns, dns_search;
 	bool first_boot;

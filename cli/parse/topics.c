@@ -13,7 +13,7 @@ const struct topic command_topics[] = {
     {"placement", "rule, what-if, balance"},
     {"fencing", "fence, quorum, drill"},
     {"maintenance", "roll, upgrade, disarm, arm, shutdown, startup"},
-    {"remote", "api, access, project"},
+    {"remote", "api, access, project, proxy"},
     {"support", "debug, replay, help"},
     {0},
 };

@@ -11,6 +11,7 @@
 #include "proto/storage_kind.h"
 #include "resource/placement/storage.h"
 #include "resource/state/cluster_id.h"
+#include "resource/state/proxy.h"
 #include "storage/innermost.h"
 
 #define TARGET_MS 15000
@@ -60,12 +61,35 @@ static void take_access(Hv__BackupTarget *saved, const Hv__BackupTarget *now)
 	message_set(&saved->secret_key, now->secret_key);
 }
 
+/* The saved proxy may be lost with its site, and must not cut off the bucket that is being read. */
+static void leave_out_proxy(struct recovery *r)
+{
+	_cleanup_message_ Hv__Proxy *present = cluster_proxy(r->now.c);
+	Hv__Backup *b = r->backup;
+
+	for (size_t i = 0; !present && i < b->n_commands; i++) {
+		Hv__Command *cmd = b->commands[i];
+
+		if (!IS_COMMAND(cmd, PROXY_SET) ||
+		    !proxy_takes_location(cmd->proxy_set->proxy, r->source->target->location))
+			continue;
+		recovery_loses(r, "proxy", "hvcluster proxy set",
+			       "%s is not set, because the bucket works without it",
+			       cmd->proxy_set->proxy->url);
+		memmove(b->commands + i, b->commands + i + 1,
+			(--b->n_commands - i) * sizeof(void *));
+		message_freep(&cmd);
+		return;
+	}
+}
+
 void recovery_fit_target(struct recovery *r)
 {
 	const struct stored_cluster *s = r->source;
 	bool is_known = s->is_added;
 	Hv__Command *cmd;
 
+	leave_out_proxy(r);
 	for (size_t i = 0; i < r->backup->n_commands; i++) {
 		Hv__BackupTarget *saved;
 

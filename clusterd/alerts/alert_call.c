@@ -4,6 +4,7 @@
 #include "base/child_watch.h"
 #include "base/text.h"
 #include "base/utf8.h"
+#include "clusterd/alerts/alert_words.h"
 #include "resource/state/journal.h"
 #include "proto/event_object.h"
 
@@ -11,7 +12,7 @@
 #include <jansson.h>
 #include <time.h>
 
-#define OUTPUT_KEPT 300
+#define OUTPUT_KEPT 400
 #define OUTPUT_MAX (1 << 20) /* a program that prints more is not read any further */
 #define KILL_WAIT_MS 1000    /* a process that hangs in the kernel outlives SIGKILL */
 #define SEARCH_PATH "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -103,19 +104,23 @@ static char **environment_of(json_t *fields)
 }
 
 /* Secrets travel only here. The caller wipes and frees. */
-static char *input_of(const json_t *fields, const struct alert_receiver *r)
+static char *input_of(const json_t *fields, const struct alert_receiver *r, const Hv__Proxy *proxy)
 {
 	_cleanup_free_ char *alert = json_dumps(fields, JSON_COMPACT);
 	_cleanup_buffer_ struct buffer to = {0};
+	_cleanup_free_ char *way = NULL;
 
 	if (!r)
 		return hv_xasprintf("%s\n", alert ? alert : "{}");
 	for (size_t i = 0; i < r->n_to; i++)
 		buffer_join(&to, ",", "%s", r->to[i]);
+	if (*r->url && proxy_takes(proxy, r->url)) /* mail has no URL */
+		way = hv_xasprintf(ALERT_PROXY_MARK "%s\f%s\f%s\f", proxy->url, proxy->user,
+				   proxy->password);
 	/* The order is that of read_job() in alert_send_main.c. No setting has a form feed but the last. */
-	return hv_xasprintf("%s\n\f%s\f%s\f%s\f%s\f%s\f%s\f%s\f%s\f%s\f%s", alert ? alert : "{}",
-			    r->format ? r->format : r->kind, r->server, r->tls,
-			    to.len ? to.data : "", r->from, r->user, r->password, r->url,
+	return hv_xasprintf("%s%s\n\f%s\f%s\f%s\f%s\f%s\f%s\f%s\f%s\f%s\f%s", way ? way : "",
+			    alert ? alert : "{}", r->format ? r->format : r->kind, r->server,
+			    r->tls, to.len ? to.data : "", r->from, r->user, r->password, r->url,
 			    r->headers, r->ca);
 }
 
@@ -150,7 +155,7 @@ struct alert_call *alert_call_start(qb_loop_t *loop, const struct alert_call_spe
 	/* posix_spawn() waits for the exec, and the program may lie on storage that hangs. */
 	const char *const argv[] = {"/usr/bin/env", spec->path, NULL};
 	json_auto_t *fields = fields_of(spec);
-	_cleanup_free_ char *line = input_of(fields, spec->receiver);
+	_cleanup_free_ char *line = input_of(fields, spec->receiver, spec->proxy);
 	_cleanup_free_ char **env = environment_of(fields);
 	const struct child_spec program = {.argv = argv,
 					   .env = (const char *const *)env,

@@ -8,6 +8,7 @@
 #ifndef HV_CLUSTERD_ALERTS_ALERT_CALL_H
 #define HV_CLUSTERD_ALERTS_ALERT_CALL_H
 
+#include "proto/proxy.h"
 #include "resource/state/alert.h"
 
 #include <qb/qbloop.h>
@@ -15,6 +16,7 @@
 struct alert_call_spec {
 	const char *path;
 	const struct alert_receiver *receiver; /* for alert-send, after the JSON; else NULL */
+	const Hv__Proxy *proxy;		       /* for alert-send; may be NULL */
 	const struct alert *alert;
 	const char *cluster, *sender; /* names */
 	uint32_t timeout_ms;	      /* then the program's process group is killed */

@@ -4,8 +4,10 @@
  * input (alert_call.c). A failure is exit status 1 and one line, which viewers can read. A line with
  * exit status 0 names the recipients that were refused while others got the mail.
  */
+#include "base/curl_proxy.h"
 #include "base/curl_trust.h"
 #include "base/file.h"
+#include "base/refusal_text.h"
 #include "base/text.h"
 #include "clusterd/alerts/alert_chat.h"
 #include "clusterd/alerts/alert_mail.h"
@@ -19,7 +21,7 @@
 #define INPUT_MAX (1 << 19) /* an incident's summary can have 100 KiB */
 #define ANSWER_MAX 8192
 #define TIMEOUT_S 25L /* below ALERT_TIMEOUT_MS, so that the cause is told */
-#define SECRET_PART 8 /* a reply that has so many bytes of a secret is withheld */
+#define REASON_MAX 280
 /* curl would prefer GSSAPI, which Exchange offers, and fail for lack of a Kerberos ticket. */
 #define PASSWORD_LOGINS                                                                            \
 	"AUTH=PLAIN;AUTH=LOGIN;AUTH=NTLM;AUTH=CRAM-MD5;AUTH=DIGEST-MD5;AUTH=SCRAM-SHA-1;AUTH="     \
@@ -28,15 +30,16 @@
 struct job {
 	char *kind; /* "mail", "webhook" for the alert's JSON, or a format of alert_chat.h */
 	char *alert, *server, *tls, *to, *from, *user, *password, *url, *headers, *ca;
+	Hv__Proxy proxy; /* its URL is empty for the direct way */
 	CURL *curl;
 	struct curl_slist *list; /* recipients or headers */
 	char error[CURL_ERROR_SIZE];
-	char refusal[200];     /* of the mail server */
+	struct buffer refusal; /* of the mail server */
 	bool refusal_goes_on;  /* in its next line */
 	char recipient[300];   /* whose RCPT waits for its reply; else empty */
 	struct buffer refused; /* recipients */
 	bool logging_in;
-	struct buffer login; /* the encoded words that were sent for it */
+	struct buffer secrets; /* that a reply may quote, one on each line */
 };
 
 static bool read_job(struct job *j)
@@ -44,10 +47,16 @@ static bool read_job(struct job *j)
 	static char input[INPUT_MAX + 1];
 	char **const parts[] = {&j->alert, &j->kind, &j->server,   &j->tls, &j->to,
 				&j->from,  &j->user, &j->password, &j->url, &j->headers};
+	char **const of_proxy[] = {&j->proxy.url, &j->proxy.user, &j->proxy.password};
 
 	if (fd_read_all(STDIN_FILENO, input, INPUT_MAX) <= 0)
 		return false;
 	j->ca = input;
+	if (text_starts(input, ALERT_PROXY_MARK)) {
+		j->ca += strlen(ALERT_PROXY_MARK);
+		for (size_t i = 0; i < ARRAY_SIZE(of_proxy); i++)
+			*of_proxy[i] = strsep(&j->ca, "\f");
+	}
 	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
 		*parts[i] = strsep(&j->ca, "\f");
 	return j->ca != NULL;
@@ -62,7 +71,7 @@ static int on_traffic(CURL *curl, curl_infotype type, char *data, size_t len, vo
 
 	line[strcspn(line, "\r\n")] = '\0';
 	if (type == CURLINFO_HEADER_OUT && j->logging_in)
-		buffer_printf(&j->login, "%s\n", line);
+		buffer_printf(&j->secrets, "%s\n", line);
 	if (type == CURLINFO_HEADER_OUT && text_starts(line, "RCPT TO:"))
 		snprintf(j->recipient, sizeof(j->recipient), "%s", text_after(line, "RCPT TO:"));
 	if (type != CURLINFO_HEADER_IN || strlen(line) < 3)
@@ -72,30 +81,23 @@ static int on_traffic(CURL *curl, curl_infotype type, char *data, size_t len, vo
 	*j->recipient = '\0';
 	j->logging_in = text_starts(line, "334");
 	if ((*line == '4' || *line == '5') && !j->refusal_goes_on)
-		snprintf(j->refusal, sizeof(j->refusal), "%s", line);
+		buffer_done(&j->refusal);
+	if ((*line == '4' || *line == '5') && j->refusal.len < ANSWER_MAX) /* the code only once */
+		buffer_join(&j->refusal, " ", "%s", j->refusal.len && line[3] ? line + 4 : line);
 	j->refusal_goes_on = line[3] == '-';
 	return 0;
 }
 
-/* `secrets` has one on each line. */
-static bool quotes(const char *reply, const char *secrets)
+static char *mail_refusal(const struct job *j)
 {
-	for (size_t len; secrets && *secrets; secrets += len + (secrets[len] != '\0')) {
-		size_t part;
-
-		len = strcspn(secrets, "\n");
-		part = len < SECRET_PART ? len : SECRET_PART;
-		for (size_t i = 0; part && i + part <= len; i++)
-			if (memmem(reply, strlen(reply), secrets + i, part))
-				return true;
-	}
-	return false;
+	return refusal_text(j->refusal.len ? j->refusal.data : "", j->secrets.data, REASON_MAX);
 }
 
 /* ---- delivery. Each function returns true for success, or prints why not. */
 
 static bool perform(struct job *j)
 {
+	_cleanup_free_ char *refusal = NULL, *of_proxy = NULL;
 	CURLcode rc;
 
 	curl_easy_setopt(j->curl, CURLOPT_TIMEOUT, TIMEOUT_S);
@@ -103,17 +105,19 @@ static bool perform(struct job *j)
 	rc = curl_trust_perform(j->curl, j->ca);
 	if (rc == CURLE_OK)
 		return true;
-	if (quotes(j->refusal, j->password) || quotes(j->refusal, j->login.data))
-		j->refusal[3] = '\0';
-	if (rc == CURLE_PEER_FAILED_VERIFICATION)
+	refusal = mail_refusal(j);
+	of_proxy = curl_proxy_failure(j->curl, &j->proxy, j->url, rc);
+	if (of_proxy)
+		printf("%s: %s", j->server, of_proxy);
+	else if (rc == CURLE_PEER_FAILED_VERIFICATION)
 		printf("the certificate of %s is not trusted, has expired or has another name; an "
 		       "own CA needs --ca-file",
 		       j->server);
 	else if (rc == CURLE_USE_SSL_FAILED)
 		printf("%s does not offer STARTTLS; see --tls", j->server);
-	else if (*j->refusal)
+	else if (*refusal)
 		printf("%s has refused the %s: %s", j->server,
-		       rc == CURLE_LOGIN_DENIED ? "login" : "mail", j->refusal);
+		       rc == CURLE_LOGIN_DENIED ? "login" : "mail", refusal);
 	else /* the detailed text may quote the URL */
 		printf("%s: %s", j->server,
 		       *j->error && !*j->url ? j->error : curl_easy_strerror(rc));
@@ -202,8 +206,11 @@ static bool send_mail(struct job *j)
 	curl_easy_setopt(j->curl, CURLOPT_VERBOSE, 1L);
 	sent = perform(j);
 	fclose(text);
-	if (sent && j->refused.len)
-		printf("%s", j->refused.data);
+	if (sent && j->refused.len) {
+		_cleanup_free_ char *refusal = mail_refusal(j);
+
+		printf("%s; the server has said: %s", j->refused.data, refusal);
+	}
 	return sent;
 }
 
@@ -214,21 +221,38 @@ static size_t keep_answer(char *data, size_t size, size_t count, void *answer)
 	return size * count;
 }
 
-/* An error page often quotes the path, so only a code is told, and none with a part of a secret. */
+/* Without a tunnel, an answer that has no reason in a service's form may be the proxy's. */
 static void tell_refusal(const struct job *j, long status, const char *answer)
 {
-	_cleanup_free_ char *code = answer ? chat_error_code(j->kind, answer) : NULL;
-	bool withheld = !code || quotes(code, j->url);
+	_cleanup_free_ char *raw_code = chat_error_code(j->kind, answer);
+	_cleanup_free_ char *raw_text = chat_error_text(j->kind, answer);
+	_cleanup_free_ char *code =
+	    refusal_text(raw_code ? raw_code : "", j->secrets.data, REASON_MAX);
+	_cleanup_free_ char *text =
+	    refusal_text(raw_text ? raw_text : "", j->secrets.data, REASON_MAX);
+	_cleanup_free_ char *of_proxy = curl_proxy_failure(j->curl, &j->proxy, j->url, CURLE_OK);
 
-	for (const struct curl_slist *header = j->list; header && !withheld;
-	     header = header->next) {
-		const char *colon = header->data + strcspn(header->data, ":");
-
-		withheld = quotes(code, colon + strspn(colon, ": "));
-	}
-	printf("%s has answered with HTTP status %ld", j->server, status);
-	if (!withheld)
+	if (of_proxy && !*code)
+		printf("%s: %s", j->server, of_proxy);
+	else
+		printf("%s has answered with HTTP status %ld", j->server, status);
+	if (*code)
 		printf(" and the error code %s", code);
+	if (*text)
+		printf(": %s", text);
+}
+
+/* An error often quotes the path or a header. */
+static void note_secrets(struct job *j)
+{
+	_cleanup_free_ char *headers = hv_xstrdup(j->headers);
+
+	buffer_printf(&j->secrets, "%s\n%s\n%s\n", j->password, j->proxy.password, j->url);
+	for (char *rest = headers, *line; (line = strsep(&rest, "\r\n"));) {
+		const char *colon = line + strcspn(line, ":");
+
+		buffer_printf(&j->secrets, "%s\n", colon + strspn(colon, ": "));
+	}
 }
 
 /* The receiver's own headers are added first, and win. */
@@ -253,7 +277,7 @@ static bool post(struct job *j, const struct chat_post *what)
 	add_headers(j, j->headers, true);
 	add_headers(j, type, false);
 	add_headers(j, what->headers, false);
-	curl_easy_setopt(j->curl, CURLOPT_URL, j->url);
+	curl_proxy_aim(j->curl, &j->proxy, j->url);
 	curl_easy_setopt(j->curl, CURLOPT_PROTOCOLS_STR, "http,https");
 	curl_easy_setopt(j->curl, CURLOPT_USERAGENT, "hvcluster");
 	curl_easy_setopt(j->curl, CURLOPT_HTTPHEADER, j->list);
@@ -265,7 +289,7 @@ static bool post(struct job *j, const struct chat_post *what)
 	curl_easy_getinfo(j->curl, CURLINFO_RESPONSE_CODE, &status);
 	if (status / 100 == 2)
 		return true;
-	tell_refusal(j, status, answer.data);
+	tell_refusal(j, status, answer.len ? answer.data : "");
 	return false;
 }
 
@@ -291,7 +315,7 @@ static bool deliver(struct job *j)
 
 int main(int argc, char **argv)
 {
-	struct job j = {0};
+	struct job j = {.proxy = HV__PROXY__INIT};
 	bool sent;
 
 	setrlimit(RLIMIT_CORE, &(struct rlimit){0});
@@ -301,10 +325,12 @@ int main(int argc, char **argv)
 	}
 	j.curl = curl_easy_init();
 	hv_assert(j.curl);
+	note_secrets(&j);
 	sent = deliver(&j);
 	curl_easy_cleanup(j.curl);
 	curl_slist_free_all(j.list);
-	buffer_done(&j.login);
+	buffer_done(&j.secrets);
+	buffer_done(&j.refusal);
 	buffer_done(&j.refused);
 	return !sent;
 }

@@ -7,6 +7,8 @@
 #include "clusterd/alerts/alert_call.h"
 #include "clusterd/alerts/alert_sender.h"
 #include "clusterd/process/logging.h"
+#include "proto/message.h"
+#include "resource/state/proxy.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -144,8 +146,11 @@ static void deliver(struct alert_service *s, struct delivery *d, const char *pro
 	_cleanup_free_ char *ours = path_parent(s->config.hypervisord);
 	_cleanup_free_ char *path =
 	    receiver ? path_join(ours, "alert-send") : path_join(s->config.folder, program);
+	_cleanup_message_ Hv__Proxy *proxy =
+	    receiver ? cluster_proxy(s->ops->cluster(s->user)) : NULL;
 	const struct alert_call_spec spec = {.path = path,
 					     .receiver = receiver,
+					     .proxy = proxy,
 					     .alert = a,
 					     .cluster = s->config.list->cluster,
 					     .sender = own_name(s->config.list),

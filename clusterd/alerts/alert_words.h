@@ -7,6 +7,9 @@
 
 #include <jansson.h>
 
+/* May begin alert-send's input, before the proxy's URL, user and password. An earlier clusterd sends none. */
+#define ALERT_PROXY_MARK "proxy\f"
+
 /* "" if the alert lacks the key. */
 const char *alert_text(const json_t *alert, const char *key);
 bool alert_is_incident(const json_t *alert);

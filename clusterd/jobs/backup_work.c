@@ -12,6 +12,7 @@
 #include "resource/state/cluster_id.h"
 #include "resource/state/firewall.h"
 #include "resource/state/level.h"
+#include "resource/state/proxy.h"
 
 static void add_attribute(Hv__BackupWork *w, const char *key, const char *value)
 {
@@ -139,7 +140,7 @@ Hv__BackupWork *backup_work(const struct cluster *c, const struct operation *op)
 		return NULL;
 	w = MESSAGE_NEW(backup_work);
 	w->verb = (Hv__BackupWork__Verb)run->verb;
-	w->target = backup_target_message(cluster_backup_target(c, run->target));
+	w->target = backup_target_for_host(c, cluster_backup_target(c, run->target));
 	w->live = vm && run->live;
 	w->full_run = run->full ? run->op : 0;
 	message_set(&w->job, run->job);
@@ -153,7 +154,7 @@ Hv__BackupWork *backup_work(const struct cluster *c, const struct operation *op)
 	for (size_t i = 0; vm && gate_open(c, GATE_RBD_BACKUP) && i < c->backups.n_targets; i++)
 		MESSAGE_APPEND(w, writers, hv_xstrdup(c->backups.targets[i].writer));
 	if (w->verb == HV__BACKUP_WORK__VERB__COPY)
-		w->source = backup_target_message(cluster_backup_target(c, run->source));
+		w->source = backup_target_for_host(c, cluster_backup_target(c, run->source));
 	if (w->verb == HV__BACKUP_WORK__VERB__COMMIT)
 		w->draft = draft_of(run);
 	w->makes_room = job && needs_room_first(c, run);
@@ -177,7 +178,7 @@ Hv__BackupTarget *backup_work_source(const struct cluster *c, const struct vm *v
 	const struct backup_target *t =
 	    files && files->backup ? cluster_backup_target(c, files->backup->target) : NULL;
 
-	return t ? backup_target_message(t) : NULL;
+	return t ? backup_target_for_host(c, t) : NULL;
 }
 
 void backup_work_add_others(const struct cluster *c, const struct vm *vm, Hv__HvTask *task)
@@ -196,7 +197,7 @@ Hv__BackupTarget *backup_work_fill(const struct cluster *c, const struct vm *vm)
 	const struct backup_target *t =
 	    fill ? cluster_backup_target(c, fill->source->target) : NULL;
 
-	return t ? backup_target_message(t) : NULL;
+	return t ? backup_target_for_host(c, t) : NULL;
 }
 
 char *backup_work_repository(const struct cluster *c, const struct vm *vm)
@@ -204,6 +205,10 @@ char *backup_work_repository(const struct cluster *c, const struct vm *vm)
 	_cleanup_message_ Hv__Fill *fill = backup_fill_of(vm);
 	const struct backup_target *t =
 	    fill ? cluster_backup_target(c, fill->source->target) : NULL;
+	_cleanup_message_ Hv__Proxy *proxy = t ? cluster_proxy(c) : NULL;
 
+	/* A host tries to connect to this server, and may have no other way to the bucket. */
+	if (t && proxy_takes_location(proxy, t->location))
+		return hv_xasprintf("s3:%s/%s", proxy->url, fill->source->uuid);
 	return t ? hv_xasprintf("%s/%s", t->location, fill->source->uuid) : NULL;
 }

@@ -206,9 +206,8 @@ static enum hv_rc add_need(const struct view *v, const Hv__QueryRequest *req, Hv
 }
 
 /* Lets a change be checked before it is stored. Stored secrets never go to another location. */
-static void fill_secrets(const struct view *v, Hv__BackupQuery *asked, Hv__Query *query)
+static void fill_secrets(const struct view *v, Hv__BackupTarget *changed)
 {
-	Hv__BackupTarget *changed = asked->new_target;
 	const struct backup_target *t = cluster_backup_target(v->c, changed->name);
 
 	if (!t || strcmp(t->location, changed->location) != 0)
@@ -219,8 +218,6 @@ static void fill_secrets(const struct view *v, Hv__BackupQuery *asked, Hv__Query
 		message_set(&changed->password, t->password);
 	if (!*changed->secret_key)
 		message_set(&changed->secret_key, t->secret_key);
-	free(query->body.data);
-	query->body = message_pack(&asked->base);
 }
 
 /* A viewer may list backups, so only the administrator's queries may name a location. */
@@ -236,17 +233,21 @@ static enum hv_rc add_backup_target(const struct view *v, Hv__Query *query, Hv__
 	if (query->kind != HV_QUERY_BACKUP_TARGET &&
 	    ((asked->new_target && !recovers) || asked->create))
 		return view_fail(r, HV_BAD_INPUT, NULL, "the query is malformed");
+	if (asked->new_target)
+		backup_target_add_proxy(v->c, asked->new_target);
 	if (asked->new_target && recovers) {
 		query->backup_target = steal_ptr(asked->new_target);
 		return HV_OK;
 	}
 	if (asked->new_target) {
-		fill_secrets(v, asked, query);
+		fill_secrets(v, asked->new_target);
+		free(query->body.data);
+		query->body = message_pack(&asked->base);
 		return HV_OK;
 	}
 	if (!t)
 		return view_fail(r, HV_NOT_FOUND, "hvcluster backups target list", "%s", none);
-	query->backup_target = backup_target_message(t);
+	query->backup_target = backup_target_for_host(v->c, t);
 	if (query->kind == HV_QUERY_BACKUP_PLAN)
 		salvage_targets(v->c, asked->salvage, &query->other_targets,
 				&query->n_other_targets);

@@ -9,6 +9,7 @@ import { may } from "../lib/store.js";
 import { loaded } from "../lib/widgets.js";
 import { alertsCard } from "./alerts.js";
 import { apiCards } from "./api.js";
+import { proxyCard } from "./proxy.js";
 import { secureBootCard } from "./secure-boot.js";
 import { SETTINGS } from "./words.js";
 
@@ -42,6 +43,7 @@ export function settingsPage({ params }) {
         search && "remote api access tokens single sign-on login provider logins users passwords ldap active directory".includes(search) &&
             apiCards(),
         loaded(settingList(), ({ settings }) => optionCards(settings.map(optionOf), SETTINGS, may("set") && EDITOR, params.search)),
+        "http proxy internet".includes(search) && proxyCard(),
         "secure boot certificates uefi".includes(search) && secureBootCard(),
     ];
 }

@@ -101,6 +101,8 @@ uint64_t command_object_hash(const struct cluster *c, const Hv__Command *cmd)
 	case HV__COMMAND__BODY_ACCESS_USER_SET:
 	case HV__COMMAND__BODY_ACCESS_FACTOR_SET:
 		return hash_of(&record_api, &c->api);
+	case HV__COMMAND__BODY_PROXY_SET:
+		return hash_of(&record_http_proxy, c->proxy.url ? &c->proxy : NULL);
 	case HV__COMMAND__BODY_PROJECT_SET:
 		return hash_of(&record_project, cluster_project(c, cmd->project_set->name));
 	case HV__COMMAND__BODY_DEVICE_ADD:

@@ -265,6 +265,20 @@ Hv__BackupTarget *backup_target_message(const struct backup_target *t)
 	return m;
 }
 
+Hv__BackupTarget *backup_target_for_host(const struct cluster *c, const struct backup_target *t)
+{
+	Hv__BackupTarget *m = backup_target_message(t);
+
+	backup_target_add_proxy(c, m);
+	return m;
+}
+
+void backup_target_add_proxy(const struct cluster *c, Hv__BackupTarget *m)
+{
+	message_freep(&m->proxy);
+	m->proxy = text_starts(m->location, "s3:") ? cluster_proxy(c) : NULL;
+}
+
 Hv__BackupKeep *backup_keep_message(const struct backup_job *job)
 {
 	Hv__BackupKeep *m = MESSAGE_NEW(backup_keep);

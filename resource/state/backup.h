@@ -305,6 +305,9 @@ char *backup_no_target_text(const struct cluster *c, const char *name);
 
 /* Messages on the heap (proto/message.h). Those of a target have its secrets. */
 Hv__BackupTarget *backup_target_message(const struct backup_target *t);
+/* The same with the cluster's proxy, as each program needs it that opens the target. */
+Hv__BackupTarget *backup_target_for_host(const struct cluster *c, const struct backup_target *t);
+void backup_target_add_proxy(const struct cluster *c, Hv__BackupTarget *m);
 Hv__BackupKeep *backup_keep_message(const struct backup_job *job);
 /* The retention on the job's second target. */
 Hv__BackupKeep *backup_copy_keep_message(const struct backup_job *job);

@@ -153,6 +153,7 @@ void cluster_free(struct cluster *c)
 	free(c->luns);
 	free(c->list.device_zone);
 	record_clear(&record_api, &c->api);
+	record_clear(&record_http_proxy, &c->proxy);
 	record_clear(&record_projects, &c->projects);
 	record_clear(&record_former_ties, &c->former_ties);
 	firewall_done(c);

@@ -18,6 +18,7 @@
 #include "resource/state/project.h"
 #include "resource/state/cluster.h"
 #include "resource/state/former_ties.h"
+#include "resource/state/proxy.h"
 #include "resource/state/roll.h"
 
 #include <string.h>
@@ -116,6 +117,7 @@ struct cluster {
 	struct api api;
 	struct boot_certificate *boot_certificates; /* (boot_certificate.h), ascending name */
 	size_t n_boot_certificates;
+	struct http_proxy proxy;
 	struct projects projects;
 	struct former_ties former_ties;
 	struct firewall firewall;

@@ -115,6 +115,8 @@
 	X(API_SET,        api_set,        ApiSet,        any_valid,          prepare_api_set,       GATE_API,            false, false, NO_VM) \
 	X(BOOT_CERTIFICATE_ADD, boot_certificate_add, BootCertificateAdd, any_valid, prepare_nothing, GATE_SECURE_BOOT, false, false, NO_VM) \
 	X(BOOT_CERTIFICATE_REMOVE, boot_certificate_remove, BootCertificateRemove, any_valid, prepare_nothing, GATE_SECURE_BOOT, false, false, NO_VM) \
+	X(PROXY_SET, proxy_set, ProxySet, any_valid, prepare_nothing, GATE_PROXY, false, false, NO_VM) \
+	X(PROXY_REMOVE, proxy_remove, ProxyRemove, any_valid, prepare_nothing, GATE_PROXY, false, false, NO_VM) \
 	X(SETTING_SET,    setting_set,    SettingSet,    setting_set_valid,  prepare_setting_set,   GATE_NONE,           false, false, NO_VM) \
 	X(ROLL,           roll,           Roll,          roll_valid,         prepare_roll,          GATE_ROLL,           true,  false, PER_VM) \
 	X(ROLL_CONTINUE,  roll_continue,  RollContinue,  roll_continue_valid, prepare_nothing,      GATE_ROLL,           true,  false, PER_VM) \

@@ -218,6 +218,7 @@
 	X(LUN_SHRINK, 20, "volumes on a shared LUN shrink")                                        \
 	X(LUN_UNMAP, 20, "a storage tells its array of freed room")                                \
 	X(ARRAYS, 20, "the cluster logs in to arrays, and counts each host's paths")               \
+	X(PROXY, 20, "the proxy")                                                                  \
 	X(SUBNETS, 20, "subnets, and NICs' addresses from them")                                   \
 	X(RULE_WORDS, 20, "a firewall group's blocks, defaults, networks and new words")           \
 	X(PEER_PLACES, 20, "a firewall's peer is a network and an address")                        \

@@ -402,6 +402,7 @@ static const struct field cluster_fields[] = {
 	OWNED(1300, networks, network, NETWORKS_MAX),
 	NUMBER(1960, detect_ms),
 	RECORD(1990, api, api),
+	SIZED(2120, proxy, RECORD, .record = &record_http_proxy, .flags = FIELD_OPTIONAL),
 	SIZED(2800, projects, RECORD, .record = &record_projects, .flags = FIELD_HASHED),
 	OWNED(3100, devices, named_device, NAMED_DEVICES_MAX),
 	TEXT(3200, list.device_zone), /* an adopted cluster has a witness, and stores no `list` */

@@ -5,6 +5,12 @@ settings:
   stop_timeout_s: 2
   vm_folder: /srv/vms/new
   vm_storage: vms
+proxy:
+  cluster:
+    except: [example.org]
+    password: null
+    url: http://proxy.example.org:3128
+    user: hv
 fence_devices:
   host1:ipmi:
     agent: fence_ipmilan

@@ -54,6 +54,7 @@ def pytest_configure(config):
     config.addinivalue_line("markers", "site_hosts(east, west): how many hosts the labs of `sites` have (default 1, 1)")
     config.addinivalue_line("markers", "witness: the last host is no node, but a witness with a quorum device")
     config.addinivalue_line("markers", "quorum(line, ...): lines for corosync.conf's quorum section")
+    config.addinivalue_line("markers", "environment(NAME=VALUE, ...): variables of the hosts' services and commands")
     config.addinivalue_line("markers", "bare: without clusterd")
     config.addinivalue_line("markers", "watchdog(options, token): each host has one")
     config.addinivalue_line("markers", "luns(n, mib=16): shared block devices /dev/lun1 to /dev/lunN")
@@ -184,10 +185,11 @@ def own_lab(request):
     bare = request.node.get_closest_marker("bare")
     dog = request.node.get_closest_marker("watchdog")
     sbd, locks = (request.node.get_closest_marker(name) for name in ("sbd", "locks"))
+    variables = [word for mark in request.node.iter_markers("environment") for word in mark.args]
     build = first_build(request)
     made = Lab(lab_name(), bindir="/nonexistent" if bare else build,
                witness=bool(request.node.get_closest_marker("witness")), quorum=quorum_of(request),
-               env=SANITIZERS if sanitized() else "", watchdog=dog.args[0] if dog else "",
+               env=" ".join([SANITIZERS if sanitized() else "", *variables]), watchdog=dog.args[0] if dog else "",
                token=dog and dog.args[1] or alone and DETECTION_TOKEN, sbd=bool(sbd), **luns_of(request.node),
                locks=locks.args[0] if locks else "", stock=bool(request.node.get_closest_marker("stock")),
                root=root_of(request.node), cpu_query=any(map(request.node.get_closest_marker, ("cpu_query", "timing"))))

@@ -3,6 +3,9 @@
 
 Ports: 587 STARTTLS with a login, 465 implicit TLS, 25 plain text, 443 HTTPS. FOLDER has cert.pem and key.pem, and gets a file for
 each mail and post.
+
+The servers are aiosmtpd. Port 2587 refuses as Microsoft 365 does: other logins than LOGIN (mikel/mail, issue 1357), a tenant without
+SMTP AUTH (nodemailer/nodemailer, issue 1484), and after DATA a sender that is not the user (Exchange Online's code 5.2.252).
 """
 
 import ssl
@@ -43,6 +46,13 @@ class Mailbox:
         return "250 OK"
 
 
+class Exchange(Mailbox):
+    async def handle_DATA(self, server: Any, session: Any, envelope: Any) -> str:
+        if envelope.mail_from != session.auth_data:
+            return f"554 5.2.252 SendAsDenied; {session.auth_data} may not send as {envelope.mail_from}"
+        return await super().handle_DATA(server, session, envelope)
+
+
 class Webhook(BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         body = self.rfile.read(int(self.headers["Content-Length"]))
@@ -59,16 +69,19 @@ class Webhook(BaseHTTPRequestHandler):
 def login(_server: Any, _session: Any, _envelope: Any, _mechanism: str, data: Any) -> AuthResult:
     if data.login == b"echo":
         return AuthResult(success=False, handled=False, message=f"535 {data.password.decode()} is wrong")
-    return AuthResult(success=data.password.decode() == PASSWORD, handled=False)
+    if data.login.endswith(b"@closed.invalid"):
+        return AuthResult(success=False, handled=False, message="535-5.7.139 No login:\r\n535 the tenant has turned SMTP AUTH off")
+    return AuthResult(success=data.password.decode() == PASSWORD, handled=False, auth_data=data.login.decode())
 
 
-def serve(port: int, **options: Any) -> None:
-    Controller(Mailbox(), hostname="127.0.0.1", port=port, server_hostname="lab", ready_timeout=60, **options).start()
+def serve(port: int, handler: type[Mailbox] = Mailbox, **options: Any) -> None:
+    Controller(handler(), hostname="127.0.0.1", port=port, server_hostname="lab", ready_timeout=60, **options).start()
 
 
 tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
 tls.load_cert_chain(FOLDER / "cert.pem", FOLDER / "key.pem")
 serve(587, tls_context=tls, require_starttls=True, auth_required=True, authenticator=login)
+serve(2587, Exchange, tls_context=tls, require_starttls=True, auth_required=True, authenticator=login, auth_exclude_mechanism=["PLAIN"])
 serve(465, ssl_context=tls)
 serve(25)
 web = TCPServer(("127.0.0.1", 443), Webhook)

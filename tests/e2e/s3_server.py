@@ -21,6 +21,7 @@ from releases import CACHE, alone
 
 BUCKET = "backups"
 MASTER = "127.0.0.1:9333"
+SWITCH = "10.77.1.101"  # a lab's, for which the certificate is also valid
 PORTS = {"http": 8333, "https": 8443}
 KEY_ID, SECRET_KEY = "WRITER", "the/writer+secret"
 READER_KEY_ID, READER_SECRET_KEY = "READER", "the/reader+secret"
@@ -85,9 +86,9 @@ class S3Server:
         return inside(f"/proc/{self.process.pid}/ns/net")
 
     @contextmanager
-    def lent_to(self, namespace):
-        """Meanwhile the server's HTTP port is also on the loopback of that network namespace."""
-        address, clients = ("127.0.0.1", PORTS["http"]), []
+    def lent_to(self, namespace, host="127.0.0.1", scheme="http"):
+        """Meanwhile the server's port is also at that address of that network namespace."""
+        address, clients = ("127.0.0.1", PORTS[scheme]), []
 
         def relay(client):
             with suppress(OSError), client, self.visited(), socket.create_connection(address) as server:
@@ -100,7 +101,7 @@ class S3Server:
                     clients.append(listener.accept()[0])
                     in_background(relay, clients[-1])
         with inside(namespace):
-            listener = socket.create_server(address)
+            listener = socket.create_server((host, PORTS[scheme]))
         with listener:
             in_background(accept)
             try:
@@ -135,7 +136,7 @@ class S3Server:
 def write_settings(folder):
     (folder / "s3.json").write_text(json.dumps({"identities": IDENTITIES}))
     subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc", "-subj", "/CN=test",
-                    "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", "key.pem", "-out", "cert.pem"],
+                    "-addext", f"subjectAltName=IP:127.0.0.1,IP:{SWITCH}", "-keyout", "key.pem", "-out", "cert.pem"],
                    cwd=folder, check=True, capture_output=True)
     (folder / "certs").mkdir()
     shutil.copy(folder / "cert.pem", folder / "certs/ca-certificates.crt")

@@ -13,6 +13,7 @@ from typing import Any
 
 import pytest
 
+from chat_services import SERVICES, chat_services
 from labkit import PATIENCE, Cluster, Lab, wait_until
 
 pytestmark = pytest.mark.hosts(1)
@@ -57,7 +58,9 @@ def try_mail(lab: Lab, inbox: Path) -> None:
     assert "does not offer STARTTLS" in result_after(lab, f"{mail} localhost:25")
     assert "refused the mail: 530" in result_after(lab, f"{mail} localhost")
     assert "refused the login: 535 5.7.8" in result_after(lab, f"{mail} localhost --user ops", f"{SECRET}-wrong")
-    assert "refused the login: 535\n" in result_after(lab, f"{mail} localhost --user echo", SECRET)
+    assert "refused the login: 535 *** is wrong" in result_after(lab, f"{mail} localhost --user echo", SECRET)
+    assert "535-5.7.139 No login: the tenant has" in result_after(lab, f"{mail} localhost:2587 --user a@closed.invalid", SECRET)
+    assert "554 5.2.252 SendAsDenied" in result_after(lab, f"{mail} localhost:2587 --user a@lab.invalid --from b@lab.invalid", SECRET)
     assert not mails(inbox)
     for server in ("localhost:465", "localhost --tls none", "localhost --user ops@lab.invalid"):
         assert result_after(lab, f"{mail} {server}", SECRET) == "mail: delivered by host1\n"
@@ -77,7 +80,7 @@ def try_odd_text(lab: Lab, inbox: Path) -> None:
 
 def try_closed_mailbox(lab: Lab, cluster: Cluster) -> None:
     def warned() -> bool:
-        return "<gone@lab.invalid> (550)" in cluster.run("status", check=False).stdout
+        return "<gone@lab.invalid> (550); the server has said: 550 no such mailbox" in cluster.run("status", check=False).stdout
 
     words = "alert add --name half mail gone@lab.invalid a@lab.invalid --server localhost --tls none"
     cluster.run(*words.split())
@@ -120,3 +123,19 @@ def test_mail_and_webhook(lab: Lab, cluster: Cluster) -> None:
         lab.exec("host1", "touch", "/run/no-corosync-restart")
         lab.exec("host1", "corosync-cfgtool", "-H", "--force")
         wait_until(lambda: mails(inbox)[-1]["Subject"].endswith("host1 inactive"), 2 * PATIENCE, "a host without a cluster tells so")
+
+
+def test_chat_services_take_our_messages_and_their_refusals_are_told(lab: Lab) -> None:
+    def send(service: str, url: str, details: str = "down", headers: str = "") -> str:
+        alert = json.dumps({"cluster": "lab", "severity": "error", "kind": "incident", "incident": 1, "cause": details, "details": details})
+        return str(lab.exec("host1", "alert-send", check=False,
+                            stdin="\f".join([alert, service, "chat", "none", "", "", "", "", url, headers, ""])).stdout)
+
+    with chat_services(lab.network_of("host1"), "127.0.0.1") as chat:
+        texts = "down", "*_<&@" * 3000, "東京😀\n" * 3000
+        assert [send(name, chat.url(name), text) for name in SERVICES for text in texts] == [""] * 12 and len(chat.accepted) == 12
+        assert [send(name, chat.url(name, SECRET)).removeprefix("chat has answered with HTTP status ") for name in SERVICES] == [
+            "401 and the error code AuthorizationFailed: No valid signature in ***", "410 and the error code channel_is_archived",
+            "404 and the error code 10015: Unknown Webhook", "403 and the error code 40301: forbidden"]
+        assert "TriggerInputSchemaMismatch: The body lacks attachments, type." in send("webhook", chat.url("teams"))
+        assert "40007: bad priority" in send("ntfy", chat.url("ntfy"), headers="Priority: loud")

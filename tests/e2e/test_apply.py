@@ -127,8 +127,8 @@ def test_an_export_makes_the_same_cluster_again(lab, cluster):
     print(text)
     config = exported(cluster)
     assert {section for section in config if not config[section]} == {"projects", "grants", "zones", "devices", "boot_certificates",
-                                                                      "firewall_groups", "arrays"}
-    assert len(config) == 19
+                                                                      "firewall_groups", "arrays", "proxy"}
+    assert len(config) == 20
     assert not any(secret in text for secret in [*SECRETS.values(), "secret_digests", "$6$"])
     app = config["vms"]["app"]
     assert (app["template"], app["priority"], app["tags"], app["notes"]) == ("gold", 10, ["prod", "web"], "two\nlines")

@@ -308,6 +308,9 @@ void vms_firewall_ask(struct sim *s);
 /* A hash of what the event must not change, if it is an owner's command; else 0. `ev` may be NULL. */
 uint64_t vms_firewall_bonds(const struct cluster *c, const Hv__Event *ev);
 
+/* ---- vms_proxy.c */
+void vms_proxy_wish(struct sim *s, struct host *h);
+
 /* ---- vms_secure_boot.c */
 void vms_secure_boot_wish(struct sim *s, struct host *h);
 

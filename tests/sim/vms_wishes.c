@@ -140,6 +140,7 @@ void vms_wish(struct sim *s, struct host *h, struct prng *r, int k)
 		vms_alert_wish(s, h);
 		vms_api_wish(s, h);
 		vms_secure_boot_wish(s, h);
+		vms_proxy_wish(s, h);
 	}
 	if (x < 35 || x >= 55 || !prng_chance(r, 500) || !sim_inject(s, "rule add"))
 		return;

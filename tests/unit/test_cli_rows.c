@@ -339,7 +339,7 @@ static void assert_permitted(const char *role, bool guest_admin, const char *exp
 	"show,fence show,network show,rule show,tag show,template list,"                           \
 	"vm stats,host stats,storage stats,op history,api show,api ca,export,project "             \
 	"list,project show,device list,device show,secure-boot list,host adapters,host disks,"     \
-	"firewall list,firewall show,firewall explain,"
+	"firewall list,firewall show,firewall explain,proxy show,"
 #define OF_OPERATORS                                                                               \
 	"vm start,vm stop,vm migrate,vm save,vm pause,vm resume,vm reboot,vm reset,vm lock,"       \
 	"vm restart,vm unlock,vm time --sync,node drain,node resume,node release,fence test,op "   \

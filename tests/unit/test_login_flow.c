@@ -191,6 +191,21 @@ Test(login_flow, a_wrong_time_is_refused)
 	spoils(claims, "nbf", "\"1900000000\"", "times");
 }
 
+Test(login_flow, the_providers_reason_is_for_the_log_and_has_no_secret)
+{
+	put(tokens, "error", "\"invalid_client\"");
+	put(tokens, "error_description", "\"AADSTS7000222: expired:\\r\\na:b c, a%3Ab%20c\"");
+	refused("client id or secret");
+	cr_expect_null(strstr(result->text, "AADSTS"));
+	cr_expect_str_eq(
+	    result->reason,
+	    "the provider has said: invalid_client: AADSTS7000222: expired: *** *** ***");
+	put(query, "error", "\"access_denied\"");
+	put(query, "error_description", "\"not assigned\"");
+	refused("not assigned");
+	cr_expect_str_eq(result->reason, "the provider has said: access_denied: not assigned");
+}
+
 Test(login_flow, malformed_answers_are_refused)
 {
 	spoils(header, "alg", "\"none\"", "unsigned");

@@ -175,11 +175,13 @@ static unsigned keys_missing(const ProtobufCMessageDescriptor *m, const char *en
 	return missing;
 }
 
-/* `check` and `secure-boot` print reports that they make of clusterd's answer. */
+/* `check`, `secure-boot` and `proxy test` print reports that they make of clusterd's answer. */
 static const ProtobufCMessageDescriptor *printed(const ProtobufCMessageDescriptor *m)
 {
 	if (m == &hv__secure_boot_response__descriptor)
 		return &hv__boot_findings__descriptor;
+	if (m == &hv__proxy_access__descriptor)
+		return &hv__proxy_trials__descriptor;
 	return m == &hv__check_response__descriptor ? &hv__check_report__descriptor : m;
 }
 

@@ -134,6 +134,6 @@ void salvage_targets(const struct cluster *c, const Hv__SalvageOrder *order,
 		if (!texts_have(order->other_targets, order->n_other_targets, t->name))
 			continue;
 		*targets = hv_xrealloc(*targets, *count + 1, sizeof(void *));
-		(*targets)[(*count)++] = backup_target_message(t);
+		(*targets)[(*count)++] = backup_target_for_host(c, t);
 	}
 }
