@@ -6,6 +6,7 @@ import { href, route } from "../lib/router.js";
 import { isMember } from "../lib/store.js";
 import { badge } from "../lib/widgets.js";
 import { searchView } from "../search/index.js";
+import { messagesButton } from "./messages.js";
 import { sidebarButton } from "./sidebar.js";
 import { roleView } from "./trouble.js";
 
@@ -35,5 +36,6 @@ export function mastheadView(status, outdated, pages, present) {
             health && h("a", { href: href([]), title: health.text }, badge(health.severity, HEALTH_LABELS[health.severity]))),
         status && searchView(pages),
         status && roleView(status),
+        status && messagesButton(),
         helpLink(present));
 }

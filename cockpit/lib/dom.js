@@ -39,6 +39,11 @@ function flatten(child, views) {
     return views;
 }
 
+/** @param {View} view @returns {string} */
+export function textOf(view) {
+    return view.text ?? view.children.map(textOf).join("");
+}
+
 /** @param {Mounted} mounted @param {string} name @param {any} value */
 function setProp(mounted, name, value) {
     const element = /** @type {HTMLElement} */ (mounted.node);

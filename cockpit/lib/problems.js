@@ -2,7 +2,7 @@
 // Puts a command's errors and obstacles at the fields of a dialog, and names its options by the fields' labels.
 // The command says what each is about (cli/output/fault.h). The fields are found in the dialog's view, so no dialog lists them.
 import { CliError } from "./cli.js";
-import { h } from "./dom.js";
+import { h, textOf } from "./dom.js";
 import { waysOf, waysView } from "./hints.js";
 import { iconText, sentenceView } from "./widgets.js";
 
@@ -33,9 +33,6 @@ export function problemOf(error) {
     const { message: text, parts, hint, ways, command } = error;
     return { text, parts, hint, ways, about, value, remedies, command, error };
 }
-
-/** @param {View} view @returns {string} */
-const textOf = (view) => view.text ?? view.children.map(textOf).join("");
 
 /** @param {View} view @returns {View[]} */
 const descendants = (view) => view.children.flatMap((child) => [child, ...descendants(child)]);
