@@ -2,6 +2,7 @@
 // The frame of the page: navigation, the present page, and what is shown on all pages.
 import { accountView } from "./frame/account.js";
 import { dockView } from "./frame/dock.js";
+import { keptFormView } from "./frame/kept-form.js";
 import { loginView } from "./frame/login.js";
 import { mastheadView } from "./frame/masthead.js";
 import { watchSession } from "./frame/session.js";
@@ -9,7 +10,7 @@ import { sidebarView } from "./frame/sidebar.js";
 import { tasksView } from "./frame/tasks.js";
 import { followTheme } from "./frame/theme.js";
 import { troubleView } from "./frame/trouble.js";
-import { closeDialog, dialogView } from "./lib/dialog.js";
+import { closeDialog, dialogView, isDialogEdited } from "./lib/dialog.js";
 import { h, mount, redraw } from "./lib/dom.js";
 import { followEvents } from "./lib/events.js";
 import { menuView } from "./lib/menu.js";
@@ -39,8 +40,10 @@ function setTitle(cluster) {
 function appView() {
     const account = accountView();
     if (account) return account;
-    if (cockpit.session?.user === null) return loginView(cockpit.session);
+    if (cockpit.session?.user === null && !isDialogEdited()) return loginView(cockpit.session);
     const status = statusAnswer().data;
+    // The hidden dialog is still drawn, so its fields and their choices stay.
+    if (cockpit.session?.user === null) return [keptFormView(), h("div", { key: "above" }, null, dialogView(true))];
     const trouble = troubleView();
     const page = presentPage();
     // Only the status tells whether a caller of the API is a member.

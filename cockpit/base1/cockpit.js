@@ -16,7 +16,7 @@
 
     /** @type {Set<Process>} */
     const running = new Set();
-    let fetches = 0;
+    let fetches = 0, nextProbe = 0;
 
     /** @implements {CockpitProcess<any>} */
     class Process {
@@ -192,6 +192,7 @@
         isReturning: false,
         failure: null,
         onchange: () => {},
+        resume: () => probe(false, true),
         // Loading the page again drops whatever the former user has seen or begun.
         async logIn(token) {
             const { answer } = await ask("POST", "session", { Authorization: `Bearer ${encodeURIComponent(token)}` });
@@ -250,18 +251,20 @@
      * A host that has lost its power closes no connection. So commands that have been silent are given up when two probes in a row
      * get no answer, or when another host answers at the address. The page then starts its queries and streams again.
      * @param {boolean} [hasFailed] the former probe
+     * @param {boolean} [resumes] another window has logged in
      */
-    async function probe(hasFailed) {
+    async function probe(hasFailed, resumes) {
         const sentAt = Date.now();
         const { status, answer } = await ask("GET", "session");
         if (status === 401 || (status === 429 && !session.user)) endSession();
-        if (session.user === null) return;
+        if (session.user === null && !(resumes && status === 200)) return;
         const moved = status === 200 && session.user && answer.host !== session.user.host;
         const silentSince = moved ? Date.now() : !status && hasFailed ? sentAt : 0;
         running.forEach((process) => process.heardAt < silentSince && process.lose());
         if (status === 200) session.user = { ...answer, name: answer.user || answer.name };
         session.onchange();
-        setTimeout(() => probe(!status), PROBE_PAUSE_MS * (document.hidden ? 10 : 1));
+        clearTimeout(nextProbe);
+        nextProbe = setTimeout(() => probe(!status), PROBE_PAUSE_MS * (document.hidden ? 10 : 1));
     }
 
     /** @type {Omit<typeof cockpit, "channel" | "dbus">} */

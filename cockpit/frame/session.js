@@ -3,6 +3,7 @@
 import { connection } from "../lib/cli.js";
 import { redraw } from "../lib/dom.js";
 import { refresh } from "../lib/store.js";
+import { watchLogin } from "./kept-form.js";
 
 const PROBE_MS = 2000;
 
@@ -17,7 +18,7 @@ export function watchSession() {
     cockpit.addEventListener("visibilitychange", redraw);
     // The stand-in for Cockpit connects again by itself.
     if (cockpit.session) {
-        cockpit.session.onchange = redraw;
+        watchLogin(cockpit.session);
         return;
     }
     cockpit.dbus(null, { bus: "internal" }).proxy("cockpit.Superuser", "/superuser").addEventListener("changed", refresh);

@@ -65,6 +65,8 @@ interface RemoteSession {
     onchange(): void;
     logIn(token: string): Promise<RemoteError | void>;
     logInAtProvider(): Promise<RemoteError | void>;
+    /** Takes the login that another window has made, without loading the page again. */
+    resume(): void;
     sendPassword(form: Record<string, string>): Promise<PasswordAnswer>;
     logOut(): Promise<RemoteError | void>;
 }

@@ -39,7 +39,7 @@ import { alertBox, button, errorText, spinner } from "./widgets.js";
  * `refused` has the values at which `error` came. `idle`: `command` has nothing to do. `fault` is what it has thrown.
  * @typedef {Dialog & {
  *   key: number, dryRun: DryRun, added: AddedOptions, form?: HTMLFormElement | null, edited?: boolean, busy?: boolean, error?: unknown,
- *   refused?: Values, fields?: Fields, idle?: boolean, fault?: CliError
+ *   refused?: Values, fields?: Fields, idle?: boolean, fault?: CliError, hidden?: boolean
  * }} OpenDialog
  */
 
@@ -56,6 +56,10 @@ export function openDialog(dialog, error) {
 
 export function isDialogOpen() {
     return current !== null;
+}
+
+export function isDialogEdited() {
+    return Boolean(current?.edited);
 }
 
 /** The command with those options that the open dialog has added as remedies. @param {Command} command */
@@ -234,9 +238,21 @@ function contents(dialog, values) {
     ];
 }
 
-export function dialogView() {
+/** What was tried before may be outdated when the dialog comes back. @param {OpenDialog} dialog @param {boolean} hidden */
+function setHidden(dialog, hidden) {
+    const element = dialog.form?.closest("dialog");
+    dialog.hidden = hidden;
+    dialog.dryRun.latest = null;
+    dialog.dryRun.hold(hidden);
+    if (hidden) element?.close();
+    else element?.showModal();
+}
+
+/** @param {boolean} [hidden] nobody is logged in */
+export function dialogView(hidden = false) {
     const dialog = current;
     if (!dialog) return null;
+    if (hidden !== Boolean(dialog.hidden)) setHidden(dialog, hidden);
     const values = valuesOf(dialog);
     const inside = contents(dialog, values);
     const { busy, idle, edit, dryRun } = dialog;
@@ -246,7 +262,8 @@ export function dialogView() {
         class: dialog.wide && "wide",
         "aria-label": dialog.title,
         onmount: (/** @type {HTMLDialogElement} */ element) => show(dialog, element),
-        onclose: () => current === dialog && closeDialog(),
+        onclose: (/** @type {{target: HTMLDialogElement}} */ { target }) =>
+            current === dialog && !dialog.hidden && !target.open && closeDialog(),
     };
     const onsubmit = (/** @type {Event} */ event) => onSubmit(dialog, event);
     const onkeydown = (/** @type {KeyboardEvent} */ event) => guardEnter(dialog, event);
