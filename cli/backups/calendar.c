@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #define ASK_MS 10000
+#define SAID_MAX 4096
 #define ZONES "/usr/share/zoneinfo/"
 #define EXAMPLES                                                                                   \
 	OPT("--schedule")                                                                          \
@@ -45,16 +46,46 @@ static bool is_zone(const char *name)
 	return strcmp(name, "UTC") == 0 || access(path, R_OK) == 0;
 }
 
-enum hv_rc calendar_check(struct cli *cli, const char *calendar, char **ret_zone)
+/* The result is that of child_ask_with(). */
+static int analyze(const char *calendar, char said[static SAID_MAX])
 {
 	const char *const argv[] = {"systemd-analyze", "calendar", "--", calendar, NULL};
 	const struct child_spec spec = {
 	    .argv = argv, .timeout_ms = ASK_MS, .in = CHILD_NOTHING, .err = CHILD_NOTHING};
-	_cleanup_free_ char *zone = NULL;
-	char said[4096] = "";
-	int status = child_ask_with(&spec, said, sizeof(said));
-	const char *form = strstr(said, "Normalized form: ");
 
+	return child_ask_with(&spec, said, SAID_MAX);
+}
+
+/* The last word of a refused calendar, if it stands where a zone would and the rest is valid. */
+static char *unknown_zone(const char *calendar)
+{
+	const char *space = strrchr(calendar, ' ');
+	_cleanup_free_ char *rest = NULL;
+	char said[SAID_MAX];
+
+	if (!space || !isalpha((unsigned char)space[1]) || is_zone(space + 1))
+		return NULL;
+	rest = hv_xasprintf("%.*s UTC", (int)(space - calendar), calendar);
+	return analyze(rest, said) == 0 ? hv_xstrdup(space + 1) : NULL;
+}
+
+static enum hv_rc refuse_zone(struct cli *cli, const char *zone)
+{
+	return cli_fail(cli, HV_BAD_INPUT, "timedatectl list-timezones",
+			ABOUT("--schedule")
+			    SUBJECT_CUT(200) " is not the name of a time zone, as Europe/Berlin is",
+			zone);
+}
+
+enum hv_rc calendar_check(struct cli *cli, const char *calendar, char **ret_zone)
+{
+	char said[SAID_MAX] = "";
+	int status = analyze(calendar, said);
+	const char *form = strstr(said, "Normalized form: ");
+	_cleanup_free_ char *zone = status > 0 ? unknown_zone(calendar) : NULL;
+
+	if (zone)
+		return refuse_zone(cli, zone);
 	if (status < 0)
 		return cli_fail(cli, HV_FAILED, "systemd-analyze calendar daily",
 				"the schedule cannot be checked: systemd-analyze %s",
@@ -68,9 +99,7 @@ enum hv_rc calendar_check(struct cli *cli, const char *calendar, char **ret_zone
 				calendar);
 	zone = own_zone(form);
 	if (zone && !is_zone(zone))
-		return cli_fail(cli, HV_BAD_INPUT, "timedatectl list-timezones",
-				SUBJECT " is not the name of a time zone, as Europe/Berlin is",
-				zone);
+		return refuse_zone(cli, zone);
 	*ret_zone = zone ? steal_ptr(zone) : calendar_host_zone();
 	return HV_OK;
 }
@@ -88,7 +117,7 @@ json_t *calendar_next_dates(const char *calendar, const char *zone)
 					.in = CHILD_NOTHING,
 					.err = CHILD_NOTHING};
 	json_t *dates = json_array();
-	char said[4096] = "";
+	char said[SAID_MAX] = "";
 
 	child_ask_with(&spec, said, sizeof(said));
 	for (size_t i = 0; i < ARRAY_SIZE(labels); i++) {

@@ -80,6 +80,13 @@ static bool is_piece(const char *typed, const struct part *subject)
 	return false;
 }
 
+static bool is_last_word(const char *typed, const struct part *subject)
+{
+	const char *space = strrchr(typed, ' ');
+
+	return space && is_whole(space + 1, subject);
+}
+
 /* In place of a match_fn, for a cause without marks. */
 #define UNDECLARED NULL
 
@@ -179,7 +186,7 @@ static bool named(const struct cli *cli, const char *worded, struct place *ret)
 	return false;
 }
 
-/* An option that is named and also has a declared value keeps that value. */
+/* An option that is named keeps its declared value, or only a declared last word, such as a zone. */
 static void add_value(const struct cli *cli, const char *text, struct place *place)
 {
 	struct place other = {0};
@@ -187,6 +194,9 @@ static void add_value(const struct cli *cli, const char *text, struct place *pla
 	if (!*place->value && option_with(cli, text, is_whole, &other) &&
 	    strcmp(other.about, place->about) == 0)
 		text_set(&place->value, other.value);
+	if (!other.about && !*place->value && option_with(cli, text, is_last_word, &other) &&
+	    strcmp(other.about, place->about) == 0)
+		text_set(&place->value, strrchr(other.value, ' ') + 1);
 	free(other.about);
 	free(other.value);
 }
