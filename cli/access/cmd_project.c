@@ -216,8 +216,9 @@ static enum hv_rc read_limit(struct cli *cli, const struct amount *a, Hv__Projec
 		*limit = (uint64_t)number;
 	else
 		return cli_fail(cli, HV_BAD_INPUT, HELP,
-				"%s takes %s, or 'unlimited', not " SUBJECT_CUT(40), a->option,
-				a->in_mib ? "a size such as 64G" : "a whole number", text);
+				OPT("%s") " takes %s, or 'unlimited', not " SUBJECT_CUT(40),
+				a->option, a->in_mib ? "a size such as 64G" : "a whole number",
+				text);
 	return HV_OK;
 }
 

@@ -216,7 +216,8 @@ static void tell_of_guess(struct cli *cli, const char *guess, const char *format
 		return;
 	if (is(guess, format))
 		cli_notice(cli, NOTICE_UNDERSTOOD,
-			   "the URL suggests the format %s; --format chooses another", guess);
+			   "the URL suggests the format %s; " OPT("--format") " chooses another",
+			   guess);
 	else
 		cli_notice(cli, NOTICE_UNDERSTOOD,
 			   "the receiver has the format %s; its URL suggests --format %s", format,

@@ -74,8 +74,10 @@ static void tell_point(struct cli *cli, const Hv__BackupPlan *answer)
 			   "a disk was damaged when this restore point was made, so check the "
 			   "guest's data");
 	if (cli->options.instant && !cli->options.dry_run)
-		cli_notice(cli, NOTICE_RESTORE_PLAN,
-			   "with --instant the VM needs the target until its disks are complete");
+		cli_notice(
+		    cli, NOTICE_RESTORE_PLAN,
+		    "with " OPT(
+			"--instant") " the VM needs the target until its disks are complete");
 	if (*clean)
 		cli_notice(cli, NOTICE_RESTORE_WARNING,
 			   "these disks are not in the restore point, and %s: %s",

@@ -237,8 +237,9 @@ enum hv_rc cmd_network_add(struct cli *cli)
 	if (rc == HV_OK && mtu_if_new && !add->subnets && *add->project)
 		cli_notice(
 		    cli, NOTICE_UNDERSTOOD,
-		    "its guests get addresses by DHCP once it has a --subnet; a guest that is to "
-		    "be the DHCP server needs serves=dhcp in 'hvcluster nic set'");
+		    "its guests get addresses by DHCP once it has a " OPT(
+			"--subnet") "; a guest that is to "
+				    "be the DHCP server needs serves=dhcp in 'hvcluster nic set'");
 	if (rc == HV_OK)
 		warn_of_hosts(cli, add->name);
 	return rc;

@@ -88,10 +88,10 @@ static void tell_other_ways(struct cli *cli, const Hv__TrashEntry *e, const Hv__
 			       "hvcluster vm start %s") " starts it",
 			   plan->name, plan->name);
 	if (!is_vm && strcmp(e->kind, TRASH_COPY) != 0 && !cli->options.name)
-		cli_notice(
-		    cli, NOTICE_RESTORE_PLAN,
-		    "it comes back as the new VM %s; --swap would put it back into its own VM",
-		    plan->name);
+		cli_notice(cli, NOTICE_RESTORE_PLAN,
+			   "it comes back as the new VM %s; " OPT(
+			       "--swap") " would put it back into its own VM",
+			   plan->name);
 }
 
 static enum hv_rc restore_vm(struct cli *cli, Hv__TrashEntry *e)

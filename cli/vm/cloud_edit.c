@@ -253,9 +253,10 @@ static void keep_gateways(struct cli *cli, struct edit *e)
 			continue;
 		list->items[list->count++] = gateway;
 		if (cli->options.given[OPT_IPS])
-			cli_notice(cli, NOTICE_UNDERSTOOD,
-				   "the gateway stays %s; --gateway names another, or none",
-				   gateway);
+			cli_notice(
+			    cli, NOTICE_UNDERSTOOD,
+			    "the gateway stays %s; " OPT("--gateway") " names another, or none",
+			    gateway);
 	}
 }
 
@@ -281,7 +282,8 @@ static enum hv_rc read_network(struct cli *cli, struct edit *e, Hv__VmSpec *spec
 		    cli->args[0]);
 	if (is_file)
 		cli_notice(cli, NOTICE_CLOUD_INIT,
-			   "--ip replaces the whole file that --network-config has given the VM");
+			   OPT("--ip") " replaces the whole file that " OPT(
+			       "--network-config") " has given the VM");
 	rc = keep_addresses(cli, e);
 	keep_gateways(cli, e);
 	if (!asks_network(&o->ips)) {
@@ -362,7 +364,7 @@ static enum hv_rc renew_instance(struct cli *cli, const struct edit *e, Hv__Seed
 		cli_notice(cli, NOTICE_UNDERSTOOD,
 			   "the VM has not run in this cluster, so its first boot applies this; a "
 			   "guest that has "
-			   "booted elsewhere ignores it without --first-boot");
+			   "booted elsewhere ignores it without " OPT("--first-boot"));
 		return HV_OK;
 	}
 	meta_data = hv_xasprintf(INSTANCE_ID "%" PRIu64 "%s", e->shown->vm_show->vm->uuid,

@@ -160,10 +160,12 @@ static enum hv_rc make_user_data(struct cli *cli, const json_t *former, Hv__VmSp
 				"the user needs an SSH key or a password to log in");
 	if (!has_keys && !has_password)
 		cli_notice(cli, NOTICE_NO_LOGIN,
-			   NO_LOGIN "neither --ssh-key nor --password-file is given");
+			   NO_LOGIN
+			   "neither " OPT("--ssh-key") " nor " OPT("--password-file") " is given");
 	else if (!o->nets.count && !strstr(spec->source_xml, "<interface") && !has_password)
 		cli_notice(cli, NOTICE_NO_LOGIN,
-			   NO_LOGIN "the SSH key needs --net, and the console --password-file");
+			   NO_LOGIN "the SSH key needs " OPT("--net") ", and the console " OPT(
+			       "--password-file"));
 	set_user(o->user ? o->user : cloud_user_name(former), config);
 	if (json_equal(config, former))
 		return HV_OK;
@@ -233,16 +235,17 @@ enum hv_rc cloud_init_read(struct cli *cli, Hv__VmSpec *spec)
 		return rc;
 	if (wanted && !o->disk_images.count && !*spec->source_xml)
 		cli_notice(cli, NOTICE_CLOUD_INIT,
-			   "users, keys and addresses are for cloud-init in an --image; "
-			   "most installers ignore them");
+			   "users, keys and addresses are for cloud-init in an " OPT(
+			       "--image") "; "
+					  "most installers ignore them");
 	if (o->cloud_init)
 		return read_judged(cli, o->cloud_init, user_data_judge, &spec->user_data);
 	if (wanted)
 		return make_user_data(cli, NULL, spec);
 	if (o->disk_images.count && os == guest_os_at(0))
 		cli_notice(cli, NOTICE_NO_LOGIN,
-			   NO_LOGIN
-			   "if this is a cloud image, it needs --ssh-key or --password-file");
+			   NO_LOGIN "if this is a cloud image, it needs " OPT(
+			       "--ssh-key") " or " OPT("--password-file"));
 	return HV_OK;
 }
 

@@ -11,6 +11,8 @@
 #include <string.h>
 #include <sys/random.h>
 
+#define DNS_OPTIONS OPT("--dns") " and " OPT("--dns-search")
+
 #define EXAMPLE                                                                                    \
 	OPT("--ip") " 192.0.2.10/24 " OPT("--gateway") " 192.0.2.1 " OPT("--dns") " 192.0.2.53"
 #define WORDS_MAX 64
@@ -263,10 +265,11 @@ enum hv_rc cloud_network_read(struct cli *cli, Hv__VmSpec *spec)
 	text = json_dumps(config, JSON_INDENT(2));
 	message_set(&spec->network_config, text);
 	if (o->gateways.count && !o->dns.count && !n.uses_dhcp)
-		cli_notice(cli, NOTICE_CLOUD_INIT, "without --dns the guest has no name server");
+		cli_notice(cli, NOTICE_CLOUD_INIT,
+			   "without " OPT("--dns") " the guest has no name server");
 	if (!n.asks_log && !n.n_own && (o->dns.count || o->dns_search.count))
 		cli_notice(cli, NOTICE_CLOUD_INIT,
-			   "without a fixed address a guest with netplan may ignore "
-			   "--dns and --dns-search; --network-config can set them");
+			   "without a fixed address a guest with netplan may ignore " DNS_OPTIONS
+			   "; " OPT("--network-config") " can set them");
 	return HV_OK;
 }
