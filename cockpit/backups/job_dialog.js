@@ -24,8 +24,8 @@ const USUAL_KEEP = { last: 0, hourly: 0, daily: 7, weekly: 4, monthly: 0, yearly
 
 const number = (/** @type {number} */ value) => ({ type: "number", min: 0, value: value ? String(value) : "" });
 
-/** @param {Values} values @param {Job} [job] @returns {Command} */
-function addCommand(values, job) {
+/** @param {Values} values @returns {Command} */
+function addCommand(values) {
     const { name, target, copyTo, all, tags, verifyDays, summary } = values;
     const keep = Object.fromEntries(PERIODS.map((period) => [`keep-${period}`, values[period]]));
     const copyKeep = copyTo && values.ownKeep && Object.fromEntries(PERIODS.map((p) => [`copy-keep-${p}`, values[`copy-${p}`] || "0"]));
@@ -35,7 +35,7 @@ function addCommand(values, job) {
         verb: "backups job add",
         args: [name.trim(), all ? "" : picked(values, "vm").join()].filter(Boolean),
         options: {
-            target, "copy-to": copyTo, schedule: scheduleOf(values, job), all: Boolean(all), ...keep, ...tests, "verify-days": verifyDays,
+            target, "copy-to": copyTo, schedule: scheduleOf(values), all: Boolean(all), ...keep, ...tests, "verify-days": verifyDays,
             tag: all ? [] : tagsOf(tags), summary, ...copyKeep, ...excluded,
         },
     };
@@ -61,7 +61,7 @@ function choiceOptions(values, job) {
 /** @param {Values} values @param {Job} [job] @returns {Command} */
 function commandOf(values, job) {
     const choice = job && choiceOptions(values, job);
-    if (!choice) return addCommand(values, job);
+    if (!choice) return addCommand(values);
     const { target, copyTo, ownKeep, summary, verifyDays, testDays, testTimeout } = values;
     const keep = Object.fromEntries(PERIODS.map((p) => [`keep-${p}`, values[p] || "0"]));
     const copyKeep = copyTo &&
@@ -70,7 +70,7 @@ function commandOf(values, job) {
         verb: "backups job set",
         args: [job.name],
         options: {
-            target, "copy-to": copyTo || "none", schedule: scheduleOf(values, job), summary, ...choice, ...keep, ...copyKeep,
+            target, "copy-to": copyTo || "none", schedule: scheduleOf(values), summary, ...choice, ...keep, ...copyKeep,
             "verify-days": verifyDays || "0", "test-days": testDays || "0", "test-timeout": testTimeout || TEST_TIMEOUT,
         },
     };
@@ -78,10 +78,10 @@ function commandOf(values, job) {
 
 /**
  * The dates are of use before the job has a name, and the dry run of `job set` has none.
- * @param {Values} values @param {Job | undefined} job @param {import("../lib/dry-run.js").DryRun} dryRun
+ * @param {Values} values @param {import("../lib/dry-run.js").DryRun} dryRun
  */
-function nextRuns(values, job, dryRun) {
-    const schedule = "days" in values && scheduleOf(values, job);
+function nextRuns(values, dryRun) {
+    const schedule = "days" in values && scheduleOf(values);
     const options = { schedule, all: true, target: values.target };
     return dryRun.aside(Boolean(schedule) && { verb: "backups job add", args: ["new"], options })?.next_runs;
 }
@@ -135,7 +135,7 @@ export function editJob(taken, shown) {
                 writableTargetNames().length > 1 &&
                     selectField("copyTo", "Backup copy on", [["", "No backup copy"], ...writableTargetNames()], { value: job?.copy_to }),
                 selectField("summary", "Alerts", summaries(), { value: job?.summary ?? "problems" })),
-            scheduleFields(values, job, nextRuns(values, job, dryRun)),
+            scheduleFields(values, job, nextRuns(values, dryRun)),
             vmFields(values, job),
             retentionFields(values, job),
             h("div.fields", { key: "tests" },

@@ -22,9 +22,6 @@ const REBOOTS = { needed: "if its update needs it", only: "always, and install n
 const RESTART = "Restart VMs that cannot move live";
 const TIED = "Shut down VMs that no other host can run";
 
-/** The card names the boxes of Continue. @param {string} text */
-const inWords = (text) => text.replaceAll("--restart-vms", `“${RESTART}”`).replaceAll("--stop-tied-vms", `“${TIED}”`);
-
 export function downtimeFields() {
     return [
         checkField("restart", RESTART, { arg: "--restart-vms", help: "Otherwise such a VM stops the rolling update." }),
@@ -129,7 +126,7 @@ const COLUMNS = [
     { title: "Host", cell: (host) => hostLink(host.name) },
     { title: "State", cell: (host) => host.state },
     { title: "Reboot", cell: (host) => (host.needs_reboot ? badge("warning", "needed") : host.rebooted && "done") },
-    { title: "Latest check", width: "45%", cell: (host) => prose(inWords(host.finding)) },
+    { title: "Latest check", width: "45%", cell: (host) => prose(host.finding) },
     { title: "Actions", class: "actions", cell: outputButton },
 ];
 
@@ -160,7 +157,7 @@ export function rollCard() {
     const tone = roll.state === "running" ? "info" : roll.rc ? "warning" : "ok";
     return card("Rolling update", [
         alertBox(tone, `${roll.dry_run ? "Dry run" : "Rolling update"} ${roll.state}`,
-            [prose(inWords(roll.text)), !stopped && roll.hint && h("p", {}, "Next step: ", prose(roll.hint))]),
+            [prose(roll.text), !stopped && roll.hint && h("p", {}, "Next step: ", prose(roll.hint))]),
         table({ label: "Hosts of the rolling update", columns: COLUMNS, rows: roll.hosts, key: (host) => host.name, empty: "No hosts." }),
     ], [
         stopped && may("roll continue") && button("Continue", () => continueRoll(roll)),

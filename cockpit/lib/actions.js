@@ -3,7 +3,7 @@
 import { offerable } from "./added-options.js";
 import { adviceView } from "./advice.js";
 import { CliError, outcome, run } from "./cli.js";
-import { isDialogOpen, labelled, openDialog, withAddedOptions } from "./dialog.js";
+import { isDialogOpen, openDialog, submittedFields, withAddedOptions } from "./dialog.js";
 import { h } from "./dom.js";
 import { tryCommand } from "./dry-run.js";
 import { hasGraveSideEffect } from "./effects.js";
@@ -11,7 +11,7 @@ import { textField } from "./form.js";
 import { partsView } from "./hints.js";
 import { refresh } from "./store.js";
 import { toast } from "./toasts.js";
-import { errorText, prose } from "./widgets.js";
+import { errorText, prose, sentenceView } from "./widgets.js";
 
 /** @typedef {import("./cli.js").Command} Command */
 /** @typedef {import("./hints.js").Part} Part */
@@ -63,10 +63,10 @@ export function showNotices(title, all) {
     const notices = all.filter(({ level, code, advice }) => level === "warning" || code === "understood" || advice);
     if (!notices.length) return;
     const warns = notices.some(({ level }) => level === "warning");
-    const inLabels = (/** @type {Part} */ part) => (part.kind === "words" ? { ...part, text: labelled(part.text) } : part);
+    const fieldOf = submittedFields()?.fieldOf;
+    // Advice has a button or a link of its own.
     const views = notices.map(({ vm, text, advice, parts }) => h("div", {},
-        h("p.lines", {}, vm && !text.includes(vm) && `${vm}: `,
-            parts && !advice ? partsView(parts.map(inLabels)) : prose(labelled(text))),
+        h("p.lines", {}, vm && `${vm}: `, parts && advice ? partsView(parts, fieldOf) : sentenceView({ text, parts }, fieldOf)),
         adviceView(advice, submit)));
     toast(warns ? "warning" : "info", title, h("div.notices", {}, views), notices.some(({ advice }) => advice));
 }

@@ -67,9 +67,9 @@ export function withAddedOptions(command) {
     return current?.busy ? current.added.complete(command, valuesOf(current)) : command;
 }
 
-/** A notice about the open dialog's command, with its labels in place of options. @param {string} text */
-export function labelled(text) {
-    return (current?.busy && current.fields?.labelled(text)) || text;
+/** The fields of the dialog whose command is running. */
+export function submittedFields() {
+    return current?.busy ? current.fields : undefined;
 }
 
 export function closeDialog() {
@@ -197,9 +197,9 @@ function foundProblems({ dryRun, obstacles, fault, edited }, fields) {
 }
 
 /** @param {OpenDialog} dialog @param {import("./dom.js").Child[]} boxes @param {boolean} refused */
-function outcomeView({ dryRun, command, check, idle, ownWarnings }, boxes, refused) {
+function outcomeView({ dryRun, command, check, idle, ownWarnings, fields }, boxes, refused) {
     const tries = Boolean(command ?? check);
-    const effects = effectsView(dryRun, ownWarnings);
+    const effects = effectsView(dryRun, ownWarnings, fields?.fieldOf);
     const isFilled = [...boxes, ...effects].some(Boolean);
     const progress = tries && progressView(dryRun, { refused, idle: idle ? "Nothing is changed yet." : "The effects will be shown here." });
     const props = { class: tries && "tries", hidden: !tries && !isFilled, tabindex: isFilled ? 0 : null };
@@ -229,12 +229,12 @@ function contents(dialog, values) {
     const elsewhere = found.filter((problem) => !fields.placeOf(problem));
     return [
         fields.withProblems(body, all),
-        fields.inWords(outcomeView(dialog, [
+        outcomeView(dialog, [
             stands && alertBox("error", outcome(error), at ? `See “${at.label}”.` : problemText(refusal, fields)),
             form && edit?.conflictView(values),
             form && edit?.keptView(values),
             elsewhere.length > 0 && alertBox("warning", "This stands in the way", elsewhere.map((one) => problemText(one, fields))),
-        ], !stands && found.length > elsewhere.length)),
+        ], !stands && found.length > elsewhere.length),
     ];
 }
 

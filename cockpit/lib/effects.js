@@ -15,9 +15,6 @@ const NOTE = ["role-lost", "role-gained", "vm-moves", "vm-starts", "vm-adopted",
 /** @param {Effect} effect */
 const toneOf = ({ kind }) => (GRAVE.includes(kind) ? "error" : NOTE.includes(kind) ? "info" : "warning");
 
-/** @param {import("./problems.js").Problem[]} notices */
-const lines = (notices) => notices.map((notice) => h("p.lines", {}, sentenceView(notice)));
-
 /** Whether a person should be asked first. @param {{effects?: Effect[]}} answer */
 export function hasGraveSideEffect({ effects = [] }) {
     return effects.some(({ kind, asked }) => !asked && GRAVE.includes(kind));
@@ -31,12 +28,18 @@ function sideEffectsView(effects) {
     return effects.length > 0 && alertBox(tone, "This also happens", h("ul.effects", {}, effects.map(line)));
 }
 
-/** @param {DryRun} dryRun @param {boolean} [ownWarnings] the dialog shows them in its plan */
-export function effectsView(dryRun, ownWarnings) {
+/**
+ * @param {DryRun} dryRun
+ * @param {boolean} [ownWarnings] the dialog shows them in its plan
+ * @param {import("./hints.js").FieldOf} [fieldOf]
+ */
+export function effectsView(dryRun, ownWarnings, fieldOf) {
+    const lines = (/** @type {import("./problems.js").Problem[]} */ list) =>
+        list.map((notice) => h("p.lines", {}, sentenceView(notice, fieldOf)));
     /** @type {{effects?: Effect[], notices?: (import("./problems.js").Problem & {level: string, code: string})[]}} */
     const { effects = [], notices = [] } = dryRun.latest?.answer ?? {};
     // For scripts, some plans repeat their effects as a warning.
-    const isNews = (/** @type {string} */ text) => /\w/.test(effects.reduce((rest, effect) => rest.replace(effect.text, ""), text));
+    const isNews = (/** @type {string} */ text) => effects.every((effect) => effect.text !== text);
     const warnings = notices.filter(({ level, code, text }) => level === "warning" && code !== "obstacle" && isNews(text));
     const asked = effects.filter((effect) => effect.asked);
     const remarks = dryRun.notices("understood", "not-computed", "truncated");

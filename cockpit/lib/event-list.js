@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Events as a list, in the words of `hvcluster events`.
 import { h } from "./dom.js";
-import { dateTime, moment, userText } from "./format.js";
+import { dateTime, moment } from "./format.js";
 import { empty, hostLink, iconText, prose, stateWord, vmLink } from "./widgets.js";
 
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
@@ -27,7 +27,7 @@ function eventView(event) {
         h("time.muted", { title: dateTime(wallMs) }, moment(wallMs)),
         h("span", {}, objectView(event)),
         h("span.event-change", { title: severity }, severity === "error" || severity === "warning" ? iconText(severity, change) : change),
-        h("span.event-cause.muted", {}, prose(userText(cause))));
+        h("span.event-cause.muted", {}, prose(cause)));
 }
 
 /** @param {ClusterEvent[]} events in the order to show @param {string} [emptyText] */

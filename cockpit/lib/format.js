@@ -84,10 +84,10 @@ const SOURCES = { "token": "token", "local": "cluster user", "ldap-user": "direc
 
 /**
  * The audit trail's "token:ci@host1" as "ci (token) on host1". The source stays, because namesakes of two sources are two users.
- * @param {string} text a user, or a sentence that names one
+ * @param {string} user
  */
-export function userText(text) {
-    return text.replace(/(?<!\S)(token|local|ldap-user|user):(\S+)@([\w-]+)(?![\w.@-])/g,
+export function userText(user) {
+    return user.replace(/^(token|local|ldap-user|user):(.+)@([\w-]+)$/,
         (_, source, name, host) => `${name} (${SOURCES[source]}) on ${host}`);
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The declared parts of an error or a notice (cli/output/parts.h), for somebody who has no terminal: a command becomes a link to
-// the page that does the same, and an option the label of its field.
+// The declared parts of an error or a notice (cli/output/parts.h). A command stays as it is, and a link to its page follows the
+// sentence. Only a dialog, where no option can be typed, names an option by the label of its field.
 import { h } from "./dom.js";
 import { href, reachable } from "./router.js";
 import { status } from "./store.js";
@@ -39,13 +39,10 @@ export function pageOfCommand({ verb = "", args = [] }) {
     return href([PAGES[noun][0], ...isName ? [name, TABS[noun] ?? TABS[second] ?? ""] : []].filter(Boolean));
 }
 
-/** @param {Part} part @returns {Child} */
-function commandView(part) {
-    const { verb = "", args = [], text } = part;
-    const address = pageOfCommand(part);
-    if (!address) return h("code", {}, text.replace(/^'(.*)'$/, "$1"));
-    const link = h("a", { href: address }, `the page ${PAGES[verb.split(" ")[0]][1]}`);
-    return part.shows ? link : [`“${[verb, ...args.filter((word) => !PLACEHOLDER.test(word))].join(" ")}” on `, link];
+/** One link for each page that has one of the commands. @param {Part[]} parts @returns {Child} */
+export function linksView(parts) {
+    const nouns = new Map(parts.map((part) => [pageOfCommand(part), part.verb?.split(" ")[0] ?? ""]));
+    return [...nouns].map(([address, noun]) => address && [" ", h("a.page-link", { href: address }, `Open ${PAGES[noun][1]}`)]);
 }
 
 /** @param {Part[]} parts @param {FieldOf} [fieldOf] @returns {Child} */
@@ -56,9 +53,8 @@ export function partsView(parts, fieldOf = () => undefined) {
         const field = fieldAt(i);
         if (field) return `“${field.label}”${part.kind === "lead" ? ": " : ""}`;
         if (isDeed(i)) return part.kind === "drop" ? "clear " : fieldAt(i + 1)?.isBox ? "tick " : "set ";
-        if (part.kind === "same") return isDeed(i + 1) ? "" : "the same action";
-        if (part.kind === "command") return commandView(part);
-        if (part.kind === "shell") return h("code", {}, part.text);
+        if (part.kind === "same" && isDeed(i + 1)) return "";
+        if (part.kind === "command" || part.kind === "shell") return h("code", {}, part.text.replace(/^'(.*)'$/, "$1"));
         return part.kind === "terminal" ? "" : part.text;
     });
 }
@@ -70,6 +66,7 @@ export function waysOf({ hint, ways }) {
 
 /** A dialog is its command's help, so that way is left out. @param {Way[]} ways @param {FieldOf} [fieldOf] */
 export function waysView(ways, fieldOf) {
-    const shown = ways.map(({ parts }) => parts.filter(({ kind }) => kind !== "or")).filter((parts) => parts[0]?.verb !== "help");
-    return shown.length > 0 && h("p", {}, "Next step: ", shown.map((parts, i) => [i > 0 && "; or ", partsView(parts, fieldOf)]));
+    const shown = ways.filter(({ parts }) => parts.find(({ kind }) => kind !== "or")?.verb !== "help").flatMap(({ parts }) => parts);
+    const parts = shown[0]?.kind === "or" ? shown.slice(1) : shown;
+    return parts.length > 0 && h("p", {}, "Next step: ", partsView(parts, fieldOf), linksView(parts));
 }

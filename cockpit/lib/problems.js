@@ -23,8 +23,6 @@ import { iconText, sentenceView } from "./widgets.js";
 /** @typedef {{view: View, label: string, names: string[], args: string[], isBox: boolean}} Field */
 
 const CONTROLS = ["input", "select", "textarea"];
-const VERBATIM = ["code", "pre", "textarea", "select", "label"];
-const OPTION = /(?<![\w'-])(--[a-z][a-z\d-]*)(?: [A-Z][A-Z=_]+\b)?/g;
 
 /** @param {unknown} error @returns {Problem} */
 export function problemOf(error) {
@@ -76,30 +74,19 @@ export class Fields {
         return this.all.filter(({ args }) => args.some((own) => plain(own) === plain(arg)));
     }
 
+    /** @type {import("./hints.js").FieldOf} */
+    fieldOf = (option) => this.giving(option)[0];
+
     /** Of several fields for one option, the last in the faulty value. @param {Problem} problem @returns {Field | undefined} */
     placeOf(problem) {
         const valueOf = (/** @type {Field} */ { names }) => this.values[names[0]]?.trim();
         const named = problem.about ? this.giving(problem.about) : [];
         const given = givenFor(problem);
-        return named.findLast((field) => valueOf(field) && problem.value?.includes(valueOf(field))) ?? named[0]
-            ?? this.all.find((field) => !field.isBox && field.names[0] !== "typed" && valueOf(field) && given.includes(valueOf(field)))
+        const holder = [...named, ...this.all]
+            .find((field) => !field.isBox && field.names[0] !== "typed" && valueOf(field) && given.includes(valueOf(field)));
+        return named.findLast((field) => valueOf(field) && problem.value?.includes(valueOf(field)))
+            ?? (problem.value ? holder ?? named[0] : named[0] ?? holder)
             ?? problem.remedies?.flatMap((option) => this.giving(option))[0];
-    }
-
-    /** Only the spelling of a text without parts, such as a command's help: "--stop" becomes “Shut down first”. @param {string} text */
-    labelled(text) {
-        return text.replace(OPTION, (whole, option) => {
-            const [field] = this.giving(option);
-            return field ? `“${field.label}”` : whole;
-        });
-    }
-
-    /** @param {View} view @returns {View} */
-    inWords(view) {
-        if (view.text?.includes("--")) return { ...view, text: this.labelled(view.text) };
-        if (!view.children.length || VERBATIM.includes(view.tag)) return view;
-        const children = view.children.map((child) => this.inWords(child));
-        return children.every((child, i) => child === view.children[i]) ? view : { ...view, children };
     }
 
     /** @param {Field} field @param {Problem[]} problems @returns {View} */
@@ -123,7 +110,7 @@ export class Fields {
             if (field) return this.marked(field, problems.filter((_, i) => places[i] === field));
             return view.children.length ? { ...view, children: view.children.map(visit) } : view;
         };
-        return this.inWords(places.some(Boolean) ? visit(body) : body);
+        return places.some(Boolean) ? visit(body) : body;
     }
 }
 
@@ -135,7 +122,7 @@ export class Fields {
  */
 export function problemText(problem, fields, at) {
     const { text, about, remedies = [], error } = problem;
-    const fieldOf = (/** @type {string} */ option) => fields.giving(option)[0];
+    const { fieldOf } = fields;
     const isThisBox = (/** @type {string} */ option) => at?.isBox && fields.giving(option).includes(at);
     const ways = waysOf(problem).filter(({ parts }) => parts.every(({ option }) => !option || (fieldOf(option) && !isThisBox(option))))
         .filter(({ parts }) => !(parts.find(({ kind }) => kind !== "or")?.kind === "command" && remedies.some(isThisBox)));

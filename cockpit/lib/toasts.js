@@ -49,9 +49,11 @@ export function dismiss(message) {
     redraw();
 }
 
-/** @param {Message} message @param {import("./dom.js").Child} aside */
-export function messageView({ tone, title, body, key, times }, aside) {
-    return h("div", { key }, alertBox(tone, times > 1 ? `${title} (${times} times)` : title, body, aside));
+/** Who follows a link of a message has read it. @param {Message} message @param {import("./dom.js").Child} aside */
+export function messageView(message, aside) {
+    const { tone, title, body, key, times } = message;
+    const onclick = () => (message.unread = false);
+    return h("div", { key, onclick }, alertBox(tone, times > 1 ? `${title} (${times} times)` : title, body, aside));
 }
 
 export function toastsView() {

@@ -3,7 +3,7 @@
 import { CliError } from "./cli.js";
 import { h } from "./dom.js";
 import { age, dateTime } from "./format.js";
-import { partsView, waysOf, waysView } from "./hints.js";
+import { linksView, partsView, waysOf, waysView } from "./hints.js";
 import { icon } from "./icons.js";
 import { href, reachable } from "./router.js";
 
@@ -104,7 +104,7 @@ export function prose(text) {
  * @param {import("./hints.js").FieldOf} [fieldOf]
  */
 export function sentenceView({ text, parts }, fieldOf) {
-    return parts ? partsView(parts, fieldOf) : prose(text);
+    return parts ? [partsView(parts, fieldOf), linksView(parts)] : prose(text);
 }
 
 /** @param {Tone} tone @param {string} title @param {Child} [body] @param {Child} [actions] */

@@ -12,6 +12,9 @@ import { button } from "../lib/widgets.js";
 
 /** @typedef {import("./parts.js").Entry} Entry */
 
+/** The list waits for all hosts, and a silent one must not hold up a command for long. */
+const READING_MS = 3000;
+
 /** Each closes the message that offers an entry, by its ID. @type {Map<string, () => void>} */
 const offers = new Map();
 
@@ -38,25 +41,33 @@ export function undo({ id, kind, vm, disks, wall_ms: when, was_running: ran }) {
         command: ({ stop, start }) =>
             ({ verb: "trash restore", args: [id], options: { swap: true, yes: true, stop: Boolean(stop), start: Boolean(start) } }),
         async submit(_, command) {
-            offerUndo(title, await submit(title, command));
+            await submitWithUndo(title, command);
             offers.get(id)?.();
             offers.delete(id);
         },
     });
 }
 
+/** @returns {Promise<Entry[] | null>} */
+function readTrash() {
+    return run({ verb: "trash list" }, true).then((trash) => trash.entries, () => null);
+}
+
 /**
- * When the command's operation has put a VM's former state into the trash, a message offers to undo it.
+ * Like submit(). When the command's operation has put a VM's former state into the trash, a message offers to undo it.
  * @param {string} title
- * @param {Parameters<typeof onSuccess>[0]} result of submit()
+ * @param {import("../lib/cli.js").Command} command
  */
-export function offerUndo(title, result) {
-    onSuccess(result, async ({ text }) => {
-        /** @type {Entry[]} */
-        const entries = await run({ verb: "trash list" }).then((trash) => trash.entries, () => []);
-        const [entry] = entries.filter((e) => text.includes(e.id) && canUndo(e)).sort((a, b) => b.wall_ms - a.wall_ms);
+export async function submitWithUndo(title, command) {
+    const reading = readTrash();
+    await Promise.race([reading, new Promise((resolve) => setTimeout(resolve, READING_MS))]);
+    const result = await submit(title, command);
+    onSuccess(result, async ({ vm }) => {
+        const [before, after] = await Promise.all([reading, readTrash()]);
+        const entry = before && after?.find((one) => one.vm === vm && canUndo(one) && !before.some(({ id }) => id === one.id));
         if (!entry) return;
         const view = [h("p", {}, "The former state is in the trash."), button("Undo", () => undo(entry))];
         offers.set(entry.id, toast("ok", `${title}: done`, view, true));
     });
+    return result;
 }

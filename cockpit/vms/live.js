@@ -38,7 +38,7 @@ export function withLive(vms) {
 function why(vm) {
     if (vm.stop_reason && ["stopped", "saved", "paused"].includes(vm.state)) return `by ${userText(vm.stopped_by)}: ${vm.stop_reason}`;
     const asWished = ["running", "template"].includes(vm.state) || (["stopped", "saved"].includes(vm.state) && vm.intent !== "started");
-    return asWished && !vm.attention ? "" : userText(vm.reason);
+    return asWished && !vm.attention ? "" : vm.reason;
 }
 
 /** @param {Vm} vm */

@@ -10,7 +10,7 @@ import { itemButton } from "../lib/menu.js";
 import { go, route } from "../lib/router.js";
 import { toast } from "../lib/toasts.js";
 import { iconText, prose } from "../lib/widgets.js";
-import { offerUndo } from "../trash/undo.js";
+import { submitWithUndo } from "../trash/undo.js";
 import { appliesTo, commandOf, reasonAgainst } from "./actions/action.js";
 import { PROJECT } from "./actions/projects.js";
 import { planView, withoutPassword } from "./dry-run.js";
@@ -40,12 +40,12 @@ function showOutput(title, { exit_status: status, signal, output, error_output: 
 
 /** @param {string} title @param {import("../lib/cli.js").Command} command */
 async function runAndReport(title, command) {
-    const result = await submit(title, command);
+    const replaces = command.verb === "vm snapshot-revert" || (command.verb === "vm restore" && command.options?.replace);
+    const result = await (replaces ? submitWithUndo : submit)(title, command);
     const [name, newName] = command.args ?? [];
     if (command.verb === "vm exec") showOutput(`Output from ${name}`, result);
     const warned = result.notices?.some((/** @type {{code: string}} */ { code }) => code === "operation-warning");
     if (result.operation?.text && !warned) toast("ok", title, prose(result.operation.text));
-    if (command.verb === "vm snapshot-revert" || (command.verb === "vm restore" && command.options?.replace)) offerUndo(title, result);
     if (command.verb === "backups restore") openDialog({ title, wide: true, body: () => restoredVmsView(result.vms) });
     if (route().path[1] !== name) return;
     if (command.verb === "vm rename") go(["vms", newName]);

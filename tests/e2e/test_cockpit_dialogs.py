@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Dialogs show errors and obstacles at their fields, and need no flag or shell command."""
+"""Dialogs show errors and obstacles at their fields, and name options by their labels."""
 
 import re
 
@@ -47,7 +47,8 @@ def test_a_new_vm_its_export_and_a_project(lab, cluster, page):
     judge_looks(page, "create")
     page.answer({"Memory": "32 MB", "Disks": "1 MB"})
     assert "no folder or storage" in problem_at(page, "Storage")
-    has_no_command_line(page)
+    assert "--" not in page.text("dialog")
+    page.find("link", "Open Settings", page.find("dialog"))
     page.fill("Storage", "/srv/vms")
     submit(page, "Create")
     page.expect("db", state="running", mem_mib=32)

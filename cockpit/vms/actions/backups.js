@@ -74,14 +74,16 @@ export const acknowledge = {
 /** @type {Field} */
 const AGENT_TIMEOUT = { arg: "--timeout", label: "Seconds for the agent to answer", type: "number", placeholder: "300" };
 
+const TEST_BOOT = "is booted without network until its agent answers, and then thrown away. The VM itself is not touched.";
+
 /** @type {Action} */
 export const testBoot = {
     command: "backups test", label: "Test boot", submit: "Boot", fields: [AGENT_TIMEOUT],
-    text: "The newest restore point is booted without network until its agent answers, and then thrown away. The VM itself is not touched.",
+    text: `The newest restore point ${TEST_BOOT}`,
 };
 
 /** @type {Action} */
-export const testPoint = { ...testBoot, fields: [...POINT, AGENT_TIMEOUT], text: testBoot.text?.replace("The newest", "This") };
+export const testPoint = { ...testBoot, fields: [...POINT, AGENT_TIMEOUT], text: `This restore point ${TEST_BOOT}` };
 
 /** @type {Action} */
 export const restoreCopy = {
