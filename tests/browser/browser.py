@@ -181,9 +181,10 @@ class Browser:
         self.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride",
                                     {"width": size[0], "height": size[1], "deviceScaleFactor": 1, "mobile": False})
 
-    def screenshot(self, path: Path | str) -> None:
+    def screenshot(self, path: Path | str, of: WebElement | None = None) -> None:
+        """Of the window, or of an element that fits into it."""
         self.wait_drawn()
-        Path(path).write_bytes(self.driver.get_screenshot_as_png())
+        Path(path).write_bytes(of.screenshot_as_png if of else self.driver.get_screenshot_as_png())
 
     def accessibility_findings(self) -> list[str]:
         """What axe-core finds on the page as it is now. Needs npm."""

@@ -45,7 +45,7 @@ def fail_over(lab: Lab, cluster: Cluster) -> None:
 
 
 def populate(lab: Lab, failover: bool = True) -> None:
-    """Users, fence devices, VMs, rules, a snapshot, backups, a lock and a past failover."""
+    """Users, fence devices, VMs, rules, a firewall group, a snapshot, backups, a lock and a past failover."""
     cluster = Cluster(lab)
     add_users(lab, "host1")
     cluster.protect()
@@ -69,6 +69,9 @@ def populate(lab: Lab, failover: bool = True) -> None:
     cluster.run("vm", "tag", f"web1,web2,web3,{LINUX_GUEST}", "web", "production")
     cluster.run("vm", "notes", LINUX_GUEST, "The shop's application server. Ask the web team before a restart.")
     cluster.run("vm", "tag", "db1,db2,erp", "production")
+    cluster.run("vm", "tag", "db1,db2", "db")
+    cluster.run("vm", "tag", LINUX_GUEST, "app")
+    cluster.run("firewall", "add", "db", "--tag", "db", "--allow", "tcp/5432,from=tag:app", "--allow", "tcp/22,from=10.0.5.0/24")
     lab.wait_agent(cluster.vms()[LINUX_GUEST]["node"], LINUX_GUEST)  # or its backup gets a warning
     cluster.run("vm", "snapshot", "create", LINUX_GUEST, "before-upgrade", "--wait")
     (lab.shared / "backups").mkdir()
