@@ -13,10 +13,11 @@ import { ago, alertBox, button, card, commaList, empty, errorBox, hostLink, icon
  *   code: string, severity: "error" | "warning", node: string, seen_from: string[], text: string, meaning: string, fix: string
  * }} Finding
  */
+/** @typedef {{number: number, code: string, nodes: string[], text: string}} Step */
 /**
  * @typedef {{wall_ms: number, nodes: string[], storage: string[], errors: number, warnings: number, findings: Finding[],
  *     nfs_lock_release?: string[], backup_targets?: import("../backups/safety.js").Safety[],
- *     notices?: import("../lib/actions.js").Notice[]}} Report
+ *     open_steps?: Step[], notices?: import("../lib/actions.js").Notice[]}} Report
  */
 
 /** @type {{running?: boolean, report?: Report, error?: unknown}} */
@@ -53,6 +54,20 @@ function findingCards(findings) {
         findings.filter(({ node }) => node === host).sort((a, b) => a.severity.localeCompare(b.severity)).map(findingView))));
 }
 
+/** The page on which a step is taken. @type {Record<string, string>} */
+const STEP_PAGES = {
+    storage: "storage", "fence-device": "hosts", witness: "hosts", "second-network": "settings", drill: "hosts", "first-vm": "vms",
+    "backup-target": "backups", "backup-job": "backups", "backup-test": "backups", "safe-copy": "backups", alerts: "alerts",
+    "web-page": "access",
+};
+
+/** @param {Step[]} steps */
+function stepsCard(steps) {
+    return steps.length > 0 && card("Open steps of the checklist", h("ul.list", {}, steps.map(({ number, code, nodes, text }) =>
+        h("li", {}, `${number}. `, STEP_PAGES[code] ? h("a", { href: href([STEP_PAGES[code]]) }, text) : text,
+            nodes.length > 0 && [": ", commaList(nodes.map(hostLink))]))));
+}
+
 export function checkPage() {
     const { running, report, error } = latest;
     return [
@@ -67,6 +82,7 @@ export function checkPage() {
                 empty(may("check") ? "No check has run on this page yet." : "The check needs an administrator, and quorum.")),
         may("check") && button(report ? "Check again" : "Run the check", checkCluster, "primary", { disabled: Boolean(running) })),
         report && findingCards(report.findings),
+        report && stepsCard(report.open_steps ?? []),
         report && safetyCard(report.backup_targets ?? []),
     ];
 }

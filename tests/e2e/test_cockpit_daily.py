@@ -116,6 +116,7 @@ def test_settings_and_check(cluster: Cluster, page: Page) -> None:
     shown = page.text("main")
     findings = json.loads(cluster.run("check", "--json", check=False).stdout)["findings"]
     assert findings and all(finding["code"] in shown for finding in findings)
+    assert "5. add a fence device: host2" in shown
 
     cluster.run("set", "viewers", "hv-operators")
     page.login(VIEWER, page.password)
