@@ -55,7 +55,7 @@ include tests/tests.am
 # make lint names the files that the release lacks.
 EXTRA_DIST += debian/changelog debian/control debian/copyright debian/hvcluster-doc.docs debian/hvcluster.default \
 	debian/hvcluster.install debian/hvcluster.postinst debian/hvcluster.postrm debian/hvcluster.prerm debian/rules \
-	debian/needrestart/clusterd.service debian/needrestart/hvcluster.conf \
+	debian/needrestart/clusterd.service debian/needrestart/hvcluster.conf debian/build-clean debian/repository \
 	debian/source/format .ci/run .clang-format ARCHITECTURE.md COPYING HACKING.md README.md demo doc
 EXTRA_DIST += $(addsuffix /README.md,api backup base cli clusterd debian fence hypervisor man monitoring pki proto quorum resource \
 	setup storage tests)

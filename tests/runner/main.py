@@ -139,7 +139,8 @@ def main() -> int:
     args = options()
     first = is_for_change(args) and not args.keep_times and not concern.read_baseline()
     if not args.list and not args.keep_times:
-        install("build", "check", "lab", *([] if first else ["lint", "ceph", "machines", "emulated", "cockpit", "browser", "logins"]))
+        later = ["lint", "ceph", "machines", "emulated", "cockpit", "browser", "logins", "repository"]
+        install("build", "check", "lab", *([] if first else later))
     began, every = time.monotonic(), list_everything(first)
     record, results = history.read_record(history.TIMES, history.OWN_TIMES, history.BY_HAND), history.read_results()
     if args.keep_times:
