@@ -27,7 +27,7 @@ struct work {
 	struct move_survey *survey;
 	struct forecast_job *forecast;
 	uint64_t next_us;  /* not before then is host-control called, or a result repeated */
-	bool has_program;  /* CHECK: `text` is its path */
+	bool has_program;  /* CHECK: `text` is its path, and what it would install */
 	bool reboots_only; /* CHECK: it needs no program, but none may be running */
 	bool late;	   /* UPDATE: its time is over */
 	char *needed;	   /* UPDATE: why the quorum needs this host; NULL: it does not */
@@ -257,7 +257,7 @@ static void check(struct roll_step *s, const struct cluster *c)
 	if (cluster_roll(c)->drill.order)
 		check_for_drill(s, c);
 	else if (!s->work.has_program)
-		call(s, "check", NULL);
+		call(s, "check", s->work.reboots_only ? NULL : "sources");
 	else if (may_go_down(s, c))
 		ask_forecast(s, c);
 }

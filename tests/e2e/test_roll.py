@@ -6,6 +6,7 @@ import subprocess
 import pytest
 
 import machines
+from apt_repository import make_package
 from labkit import PATIENCE, Cluster, lineage, wait_until
 from support import add_guests, assert_alive, assert_once, boots, names, restart_daemon
 
@@ -125,26 +126,18 @@ def test_two_hosts_of_which_one_loses_its_power_in_its_update(lab, cluster):
     assert runs(lab) == [1, 3] and lab.run("presses") == presses and len(boots(lab, "web1")) == 1
 
 
-def make_kernel_package(folder, version, postinst):
-    """A package that update-apt takes for a kernel."""
-    control = folder / version / "DEBIAN"
-    control.mkdir(parents=True, mode=0o755)
-    (control / "control").write_text(f"Package: linux-image-lab\nVersion: {version}\nArchitecture: all\n"
-                                     "Maintainer: nobody <nobody@example.org>\nDescription: no kernel\n")
-    (control / "postinst").write_text(f"#!/bin/sh\nset -e\n{postinst}\n")
-    (control / "postinst").chmod(0o755)
-    subprocess.run(["dpkg-deb", "--root-owner-group", "--build", version, f"{version}.deb"], cwd=folder, check=True, capture_output=True)
-
-
 def offer_update(lab):
     """The machines' only source of packages has an update, which restarts the cluster's daemons as their own updates would."""
     folder = lab.shared / "repository"
-    make_kernel_package(folder, "1", "")
-    make_kernel_package(folder, "2", "echo run >>/root/runs; systemctl restart libvirtd; systemctl restart corosync; sleep 3\n"
-                                     "systemctl restart clusterd; sleep 3")
-    (folder / "Packages").write_bytes(subprocess.run(["dpkg-scanpackages", "."], cwd=folder, check=True, capture_output=True).stdout)
+    folder.mkdir()
+    first = make_package(folder, "linux-image-lab", "1")    # update-apt takes it for a kernel
+    make_package(folder, "linux-image-lab", "2", "echo run >>/root/runs; systemctl restart libvirtd; systemctl restart corosync; sleep 3\n"
+                                                 "systemctl restart clusterd; sleep 3")
+    (folder / "Packages").write_bytes(subprocess.run(["dpkg-scanpackages", "-m", "."], cwd=folder, check=True, capture_output=True).stdout)
     for host in lab.hosts:
-        lab.exec(host, "sh", "-ec", "dpkg -i /srv/vms/repository/1.deb; rm -f /etc/apt/sources.list.d/*\n"
+        lab.exec(host, "sh", "-ec", "rm -f /etc/apt/sources.list /etc/apt/sources.list.d/*; /usr/libexec/hvcluster/update-apt")
+        assert lab.exec(host, "test", "-e", "/run/reboot-required", check=False).returncode, "only hvcluster was installed since the boot"
+        lab.exec(host, "sh", "-ec", f"dpkg -i /srv/vms/repository/{first.name}\n"
                                     "echo 'deb [trusted=yes] file:/srv/vms/repository ./' >/etc/apt/sources.list")
 
 
@@ -173,6 +166,7 @@ def test_apt_updates_and_reboots_three_machines_while_guests_run(lab):
         machines.bring(cluster, name, host)
     wait_until(lambda: all(node["watchdog_ms"] for node in cluster.nodes().values()), PATIENCE, "each host feeds its watchdog")
     offer_update(lab)
+    assert cluster.run("roll", "--dry-run", "--json").stdout.count("packages to install: 1;") == 3
 
     cluster.run("roll")
     wait_until(lambda: state_of_roll(cluster)["state"] != "running", 5 * PATIENCE, "the roll ends", step=2)
