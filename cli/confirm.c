@@ -99,6 +99,13 @@ enum hv_rc confirm_ask(struct cli *cli, struct loss *loss)
 	return asked ? check_names(cli, asked->vm_list) : HV_OK;
 }
 
+bool confirm_offer(struct cli *cli, const char *text, const char *word)
+{
+	fflush(cli->out.file);
+	out_text(&cli->err, BOLD, text);
+	return is_agreed(cli, word);
+}
+
 enum hv_rc confirm_or_refuse(struct cli *cli, struct loss *loss)
 {
 	_cleanup_free_ char *text = NULL;

@@ -26,6 +26,8 @@ enum hv_rc confirm_loss(struct cli *cli);
 enum hv_rc confirm_script(struct cli *cli);
 /* The question itself, for a command that asks about its own plan. Frees the text. */
 enum hv_rc confirm_ask(struct cli *cli, struct loss *loss);
+/* Offers a further step, which `word` accepts. Declining is no error. Only if confirm_is_possible(). */
+bool confirm_offer(struct cli *cli, const char *text, const char *word);
 /* Asks as confirm_ask() does. Where nobody can be asked, it needs --yes. */
 enum hv_rc confirm_or_refuse(struct cli *cli, struct loss *loss);
 

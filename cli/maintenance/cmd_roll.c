@@ -134,6 +134,8 @@ static enum hv_rc conclude(struct cli *cli, const Hv__ControlResponse *response,
 		show_roll(&cli->out, r);
 		if (is_running(r))
 			out_printf(&cli->out, DIM, "\n  follow it: " LOOK " --wait\n");
+		else if (*r->hint && strcmp(r->state, "done") == 0 && !r->dry_run && !*r->drill)
+			rc = upgrade_offer_finish(cli);
 	}
 	return rc;
 }

@@ -3,6 +3,8 @@
 #include "base/child.h"
 #include "base/file.h"
 #include "cli/await.h"
+#include "cli/confirm.h"
+#include "cli/maintenance/cmd_roll.h"
 #include "cli/output/format.h"
 #include "cli/trash/trash.h"
 #include "proto/phrases.h"
@@ -72,6 +74,27 @@ enum hv_rc cmd_upgrade_finish(struct cli *cli)
 	if (rc == HV_OK && !cli->options.json)
 		trash_offer(cli);
 	return rc;
+}
+
+/* It takes a word, because a "y" may have been typed ahead during the long wait. */
+enum hv_rc upgrade_offer_finish(struct cli *cli)
+{
+	_cleanup_response_ Hv__ControlResponse *response = NULL;
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	Hv__UpgradeRequest upgrade = HV__UPGRADE_REQUEST__INIT;
+
+	request.body_case = HV__CONTROL_REQUEST__BODY_UPGRADE;
+	request.upgrade = &upgrade;
+	if (!confirm_is_possible(cli) || geteuid() != 0 ||
+	    cli_ask(cli, &request, HV__CONTROL_RESPONSE__BODY_UPGRADE, &response) != HV_OK ||
+	    response->stale || !response->upgrade->ends_in_ms)
+		return HV_OK;
+	if (!confirm_offer(cli,
+			   "\nFinish the upgrade now? No host can go back to the former release "
+			   "afterwards. Enter leaves it for later.\n",
+			   "finish"))
+		return HV_OK;
+	return cmd_upgrade_finish(cli);
 }
 
 /* ---------------------------------------------------------------- may it be restarted? */

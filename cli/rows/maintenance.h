@@ -25,8 +25,10 @@ DESTROYS("", "roll", "[HOST...]", "update the hosts one after the other, while t
 	"and is resumed when it is healthy. All hosts are checked first. The first failure stops the rolling update. It goes\n"
 	"on without this command, also when this host reboots.\n\n"
 	"Named hosts are updated in that order. All hosts must be online, and one that was in maintenance stays so.\n"
-	"The checks cover each host's update program, the quorum without it, and a place for its VMs. With\n"
-	"--restart-vms a reboot may also shut down VMs that are not the cluster's.",
+	"The checks cover each host's update program, apt's sources, the quorum without it, and a place for its VMs.\n"
+	"With --restart-vms a reboot may also shut down VMs that are not the cluster's.\n\n"
+	"If every host has a new release of hvcluster at the end, --wait on a terminal offers 'upgrade finish'.\n"
+	"--yes does not accept that offer.",
 	0, HV_MAX_NODES, OPTIONS(ACTS, OPT_YES, OPT_DRY_RUN, OPT_REBOOT, OPT_RESTART_VMS, OPT_STOP_TIED_VMS, OPT_UPDATE_TIMEOUT, OPT_HOST_TIMEOUT),
 	SENDS_COMMAND(ROLL), cmd_roll, roll_loses, ANSWER(roll_response))
 COMMAND("roll", "status", "[HOST]", "the latest rolling update host by host, and the last output of an update program",
@@ -48,8 +50,8 @@ DESTROYS("", "drill", "HOST", "test a failover: drain a host, and really take it
 	SENDS_COMMAND(DRILL), cmd_drill, drill_loses, ANSWER(json_drill))
 
 COMMAND("", "upgrade", "", "which host runs which release, and what the upgrade waits for",
-	"Host by host: install the new release. The Debian package restarts clusterd; after 'make install' run\n"
-	"'hvcluster upgrade restart'.",
+	"'hvcluster roll' installs the new release from the hosts' apt repository. The Debian package restarts\n"
+	"clusterd; after 'make install' run 'hvcluster upgrade restart'.",
 	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(UPGRADE), cmd_upgrade, ANSWER(upgrade_response))
 COMMAND("upgrade", "restart", "", "restart this host's clusterd with the installed release; VMs go on running",
 	"From release 0.1.0 on: 'hvcluster disarm' before the first host, 'hvcluster arm' after the last, because\n"

@@ -2,10 +2,13 @@
 /* The latest roll, host by host. */
 #include "clusterd/views/view_items.h"
 
+#include "base/text.h"
 #include "proto/message.h"
 #include "resource/controller/maintenance/roll.h"
 #include "resource/controller/maintenance/roll_ceph.h"
 #include "resource/controller/vm/switched_off.h"
+
+#include <string.h>
 
 static Hv__RollHost *host_info(const struct view *v, const struct roll *r,
 			       const struct roll_host *h)
@@ -46,6 +49,90 @@ static char *text_with_warnings(const struct cluster *c)
 
 	return hv_xasprintf("%s%s%s%s%s", text, guests ? "; " : "", guests ? guests : "",
 			    ceph ? "; " HV_WARNING : "", ceph ? ceph : "");
+}
+
+/* ---- the releases that the hosts run after a roll */
+
+static bool is_older(const struct node *n, const struct node *than)
+{
+	return n->feature != than->feature ? n->feature < than->feature
+					   : strverscmp(n->version, than->version) < 0;
+}
+
+static bool has_release(const struct node *n)
+{
+	return n->configured && n->version;
+}
+
+/* NULL: no host has told its release. */
+static const struct node *newest_host(const struct cluster *c)
+{
+	const struct node *newest = NULL;
+
+	for (size_t i = 0; i < cluster_node_count(c); i++) {
+		const struct node *n = cluster_node_at(c, i);
+
+		if (has_release(n) && (!newest || is_older(newest, n)))
+			newest = n;
+	}
+	return newest;
+}
+
+static bool was_updated(const struct roll *r, const struct node *n)
+{
+	for (size_t i = 0; i < r->n_hosts; i++)
+		if (r->hosts[i].node == n->id)
+			return r->hosts[i].outcome == ROLL_HOST_DONE &&
+			       r->reboot != HV__ROLL_REBOOT__REBOOT_ONLY;
+	return false;
+}
+
+/* Plain text, as from roll_hint(). `behind`: names, each after a space; NULL: no host is. */
+static char *upgrade_step(const char *behind, bool in_vain)
+{
+	if (!behind)
+		return hv_xstrdup(
+		    "'hvcluster upgrade finish' turns the new features on, and then no "
+		    "host can go back. Otherwise that happens a day after the last "
+		    "host's upgrade");
+	if (!in_vain)
+		return hv_xasprintf("'hvcluster roll%s'", behind);
+	return hv_xasprintf("see with 'apt-cache policy hvcluster' there whether the source is "
+			    "missing or stale, and with 'apt-mark showhold' whether the package is "
+			    "held; then 'hvcluster roll%s'",
+			    behind);
+}
+
+/*
+ * apt ends well on a host that it has no new hvcluster for, so only the releases tell.
+ * `info` has no hint yet.
+ */
+static void add_releases(const struct cluster *c, Hv__RollResponse *info)
+{
+	const struct node *newest = newest_host(c);
+	_cleanup_buffer_ struct buffer behind = {0}, names = {0};
+	_cleanup_free_ char *text = NULL;
+	bool in_vain = false;
+
+	for (size_t i = 0; newest && i < cluster_node_count(c); i++) {
+		const struct node *n = cluster_node_at(c, i);
+
+		if (!has_release(n) || !is_older(n, newest))
+			continue;
+		buffer_printf(&behind, "%s%s (%s)", behind.data ? ", " : "", n->name, n->version);
+		buffer_printf(&names, " %s", n->name);
+		in_vain |= was_updated(cluster_roll(c), n);
+	}
+	if (!behind.data && !(newest && cluster_trial_us(c)))
+		return;
+	text = info->text;
+	if (behind.data)
+		info->text = hv_xasprintf("%s; %shvcluster %s does not run yet on %s", text,
+					  in_vain ? HV_WARNING : "", newest->version, behind.data);
+	else
+		info->text =
+		    hv_xasprintf("%s; every host runs hvcluster %s", text, newest->version);
+	info->hint = upgrade_step(names.data, in_vain);
 }
 
 static Hv__DrillPhase *add_phase(Hv__RollResponse *info, const char *phase, char *text,
@@ -104,6 +191,8 @@ enum hv_rc view_roll(const struct view *v, const Hv__RollRequest *req _unused_,
 	info->rc = r->rc;
 	info->done = r->at;
 	info->dry_run = r->dry_run;
+	if (r->state == ROLL_DONE && !r->dry_run && !r->drill.order && !hint)
+		add_releases(v->c, info);
 	if (r->drill.order && r->n_hosts)
 		add_drill(info, &r->drill, r->hosts[0].name);
 	for (size_t i = 0; i < r->n_hosts; i++)

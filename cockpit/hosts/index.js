@@ -12,6 +12,7 @@ import { fencingCard } from "./fencing.js";
 import { hostPage } from "./host.js";
 import { cpuMeter, fencingState, hostBadges, memoryMeter, usedMemoryMeter } from "./parts.js";
 import { rollCard } from "./roll.js";
+import { upgradeCard } from "./upgrade.js";
 
 /** @type {import("../lib/table.js").Column<import("../lib/types.js").Host>[]} */
 const COLUMNS = [
@@ -36,6 +37,7 @@ export function hostsPage({ path: [, name, tab], params }) {
     return [
         card("Hosts", table({ label: "Hosts", columns: COLUMNS, rows: status().nodes, key: (host) => host.name, empty: "No hosts." }),
             [may("token") && button("Add host", addHost), clusterMenu()]),
+        upgradeCard(),
         rollCard(),
         may("balance") && status().nodes.length > 1 && balanceCard(),
         fencingCard(),

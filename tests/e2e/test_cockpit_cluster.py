@@ -1,6 +1,7 @@
 """The Cockpit page's hosts, fencing, rules, events and failovers, its roles, and its banners when things are not well."""
 
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 from selenium.webdriver import Keys
@@ -174,6 +175,28 @@ def test_roll(lab: Lab, page: Browser) -> None:
     submit(page, "Continue")
     page.wait_text("1 of 1 host updated", "region", "Rolling update")
     assert not page.errors()
+
+
+@pytest.mark.hosts(2)
+@pytest.mark.former("22d5769c")
+def test_an_upgrade_is_finished(lab: Lab, cluster: Cluster, build: Path) -> None:
+    def upgrade(host: str) -> None:
+        lab.install(host, build)
+        lab.exec(host, "hvcluster", "upgrade", "restart")
+
+    upgrade("host1")
+    with CockpitServer(lab) as server, Browser(server.url, record_requests=False) as page:
+        page.login(ADMINISTRATOR, server.password, administrative=True)
+        page.go("/hosts")
+        page.wait_text("waits for host2", "region", "Upgrade")
+        assert "Finish upgrade" not in page.text("region", "Upgrade")
+        upgrade("host2")
+        page.click("button", "Finish upgrade")
+        page.wait_text("no host can go back", "dialog")
+        assert cluster.json("upgrade")["level"] == 19
+        submit(page, "Finish")
+        page.wait_no_text("The upgrade can be finished")
+        assert cluster.json("upgrade")["level"] > 19 and not page.errors()
 
 
 @pytest.mark.hosts(2)

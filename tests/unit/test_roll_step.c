@@ -5,6 +5,7 @@
 #include "clusterd/maintenance/roll_step.h"
 #include "clusterd/views/view_items.h"
 #include "proto/message.h"
+#include "resource/state/cluster_priv.h"
 #include "resource/state/roll.h"
 #include "tests/unit/brain_world.h"
 
@@ -85,6 +86,51 @@ Test(roll_step, only_root_sees_the_output_of_an_update_program)
 	v.c = w->c;
 	cr_expect(roll_shows(v, ADMIN, line));
 	cr_expect(roll_shows(v, OPERATOR, ""));
+	world_free(w);
+}
+
+/* ---- the end */
+
+static void set_version(struct world *w, hv_node_id id, const char *version)
+{
+	struct node *n = node_get(w->c, id);
+
+	free(n->version);
+	n->version = hv_xstrdup(version);
+}
+
+static void expect_end(const struct world *w, const char *text, const char *hint)
+{
+	_cleanup_message_ Hv__ControlResponse *r = MESSAGE_NEW(control_response);
+	Hv__RollRequest request = HV__ROLL_REQUEST__INIT;
+
+	cr_assert_eq(view_roll(&(struct view){.c = w->c}, &request, r), HV_OK);
+	cr_expect_str_eq(r->roll->text, text);
+	cr_expect(*hint ? strstr(r->roll->hint, hint) != NULL : !*r->roll->hint, "%s",
+		  r->roll->hint);
+}
+
+Test(roll_step, the_end_names_hosts_with_an_older_release_of_the_same_level)
+{
+	struct world *w = world_new(3);
+
+	w->c->roll = (struct roll){.state = ROLL_DONE, .n_hosts = 1, .at = 1};
+	w->c->roll.hosts[0] =
+	    (struct roll_host){.node = 1, .name = hv_xstrdup("host1"), .outcome = ROLL_HOST_DONE};
+	for (hv_node_id id = 1; id <= 3; id++)
+		set_version(w, id, "1.0.9");
+	expect_end(w, "1 of 1 host updated, 0 rebooted", "");
+	set_version(w, 1, "1.0.10");
+	expect_end(w,
+		   "1 of 1 host updated, 0 rebooted; hvcluster 1.0.10 does not run yet on host2 "
+		   "(1.0.9), host3 (1.0.9)",
+		   "'hvcluster roll host2 host3'");
+	set_version(w, 2, "1.1.0");
+	set_version(w, 3, "1.1.0");
+	expect_end(w,
+		   "1 of 1 host updated, 0 rebooted; warning: hvcluster 1.1.0 does not run yet on "
+		   "host1 (1.0.10)",
+		   "apt-cache policy");
 	world_free(w);
 }
 
