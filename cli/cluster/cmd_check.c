@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/plural.h"
+#include "base/text.h"
 #include "cli/backups/safety.h"
 #include "cli/lun/lun.h"
 #include "cli/output/notice.h"
