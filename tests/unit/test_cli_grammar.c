@@ -641,8 +641,8 @@ TestSuite(cli_verbs, .init = begin, .fini = end_served, .timeout = 60);
 Test(cli_verbs, a_refused_word_names_the_command_that_it_may_mean)
 {
 	must_have(enters("storage state", HV_BAD_INPUT)->err, "try: hvcluster storage list\n");
-	must_have(enters("backup restore web1", HV_USAGE)->err,
-		  "no command 'backup restore'\n  try: hvcluster vm restore web1\n");
+	must_have(enters("backup recover web1", HV_USAGE)->err,
+		  "no command 'backup recover'\n  try: hvcluster vm restore web1\n");
 	must_have(enters("settings survive", HV_OK)->out, "survive");
 	must_have(enters("settings", HV_OK)->out, "\nFencing\n");
 	must_have(enters("template list", HV_OK)->out, "No templates");

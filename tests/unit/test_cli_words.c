@@ -102,7 +102,7 @@ Test(cli_words, a_guess_is_translated_or_gets_the_synopsis)
 	    {"attach-interface a bridge b --model virtio", "nic add a b model=virtio  #"},
 	    {"replication failover a --test", "replica test a\n"},
 	    {"backup prune a --keep-last 3", "backups job set JOB --keep-last N applies from"},
-	    {"backup restore a latest --storage s", "vm restore a --storage s  #"},
+	    {"backup recover a latest --storage s", "vm restore a --storage s  #"},
 	    {"snap create a b --description x*", "vm snapshot create a b --description 'x*'\n"},
 	    {"snap delete a/b", "vm snapshot remove VM [SNAPSHOT]\n"},
 	    {"storage volume delete vms x", "storage show STORAGE"},

@@ -249,7 +249,7 @@ Test(host_devices, a_gpu_is_in_use_while_a_process_has_it_open)
 	   "printf 'Model: \\t A100\\nDevice Minor: \\t 1\\n' >$n/information");
 	expect_pick("gpu", "function=\"0x0\"");
 	sh("ln -s /dev/nvidia1 proc/77/fd/6");
-	expect(RENDER, "process 77 has /dev/nvidia1 open");
+	expect_pick("gpu", "process 77 has /dev/nvidia1 open");
 }
 
 /* `words` are in the warning, or else in the XML of a VM with so many cards. */
