@@ -5,6 +5,8 @@
 #include "clusterd/requests/backup_readers.h"
 #include "proto/message.h"
 #include "resource/placement/backup_host.h"
+#include "resource/state/login_user.h"
+#include "resource/state/proxy.h"
 #include "resource/state/firewall.h"
 #include "resource/state/level.h"
 #include "resource/state/network.h"
@@ -381,6 +383,69 @@ Test(backup, subnets_and_addresses_are_saved)
 Test(backup, a_file_with_subnets_is_restored)
 {
 	assert_subnets(SAMPLES "level20.backup");
+}
+
+#define ENTRY_ID "0b0a0d0c-0102-4304-8506-0708090a0b0c"
+#define TOTP_SECRET "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567"
+
+/* The cluster of tests/compat/level20-access.backup. */
+static void save_with_proxy_and_factor(void)
+{
+	_cleanup_free_ char *hashes = hv_xasprintf("%0*d", RECOVERY_CODES * ACCESS_HASH_LEN, 7);
+	const struct login_user entry = {.name = ENTRY_ID,
+					 .note = "alice",
+					 .password_hash = "",
+					 .second_factor = true,
+					 .totp_secret = TOTP_SECRET,
+					 .recovery_hashes = hashes,
+					 .recovery_used = 2,
+					 .by_setup_code = true};
+	_cleanup_message_ Hv__Command *factor = backup_factor(&entry);
+	Hv__Proxy proxy = HV__PROXY__INIT;
+	Hv__ProxySet set = HV__PROXY_SET__INIT;
+	Hv__Command cmd = *factor;
+
+	command(old, &cmd);
+	cr_assert_eq(old->rc, HV_OK, "%s", old->text);
+	proxy.url = "http://proxy.example.org:3128";
+	proxy.exceptions = (char *[]){"10.0.0.0/8"};
+	proxy.n_exceptions = 1;
+	proxy.user = "hv";
+	proxy.password = "sesame";
+	set.proxy = &proxy;
+	cmd = (Hv__Command)HV__COMMAND__INIT;
+	cmd.body_case = HV__COMMAND__BODY_PROXY_SET;
+	cmd.proxy_set = &set;
+	command(old, &cmd);
+	cr_assert_eq(old->rc, HV_OK, "%s", old->text);
+	save(backup_of(old->c, "demo", 1700000000000));
+}
+
+static void assert_proxy_and_factor(const char *file)
+{
+	_cleanup_message_ Hv__Proxy *proxy = NULL;
+	const struct login_user *entry;
+
+	restore(fresh, file, everything, SIZE_MAX);
+	proxy = cluster_proxy(fresh->c);
+	entry = login_entry_find(cluster_api(fresh->c), ENTRY_ID);
+	cr_assert(proxy && proxy->n_exceptions == 1 && entry && entry->by_setup_code);
+	cr_assert_str_eq(proxy->url, "http://proxy.example.org:3128");
+	cr_assert_str_eq(proxy->password, "sesame");
+	cr_assert_str_eq(entry->note, "alice");
+	cr_assert_str_eq(entry->totp_secret, TOTP_SECRET);
+	cr_assert_eq(login_user_recovery_codes(entry), RECOVERY_CODES - 1);
+}
+
+Test(backup, the_proxy_and_the_directorys_second_factors_are_saved)
+{
+	save_with_proxy_and_factor();
+	assert_proxy_and_factor(path);
+}
+
+Test(backup, a_file_with_a_proxy_and_second_factors_is_restored)
+{
+	assert_proxy_and_factor(SAMPLES "level20-access.backup");
 }
 
 Test(backup, a_restore_that_is_interrupted_leaves_no_vm_open)
