@@ -4,6 +4,7 @@
 #define HV_BASE_CURL_PROXY_H
 
 #include "proto/proxy.h"
+#include "proto/proxy_login.h"
 
 #include <curl/curl.h>
 #include <strings.h>
@@ -19,8 +20,9 @@ static inline void curl_proxy_aim(CURL *curl, const Hv__Proxy *proxy, const char
 	curl_easy_setopt(curl, CURLOPT_PROXY, takes ? proxy->url : "");
 	curl_easy_setopt(curl, CURLOPT_NOPROXY, "");
 	if (takes && *proxy->user) {
-		curl_easy_setopt(curl, CURLOPT_PROXYUSERNAME, proxy->user);
-		curl_easy_setopt(curl, CURLOPT_PROXYPASSWORD, proxy->password);
+		_cleanup_free_ char *login = proxy_curl_login(proxy);
+
+		curl_easy_setopt(curl, CURLOPT_PROXYUSERPWD, login);
 	}
 }
 

@@ -54,12 +54,12 @@ static void tell_changes(struct cli *cli, const Hv__ProxyResponse *before, const
 	for (size_t i = 0; i < before->n_uses; i++) {
 		const Hv__ProxyUse *use = before->uses[i];
 		bool takes = proxy_takes(after, use->server);
+		bool moves = takes != use->through_proxy || (takes && is_other);
 
-		if (takes == use->through_proxy && !(takes && is_other))
-			continue;
-		buffer_join(takes ? &through : &direct, ", ", "%s %s (%s)", use->kind, use->name,
-			    use->server);
-		if (use->running)
+		if (moves)
+			buffer_join(takes ? &through : &direct, ", ", "%s %s (%s)", use->kind,
+				    use->name, use->server);
+		if (use->running && (moves || (takes && cli->options.password_file)))
 			buffer_join(&busy, ", ", "%s", use->name);
 	}
 	if (through.len)
@@ -74,7 +74,8 @@ static void tell_changes(struct cli *cli, const Hv__ProxyResponse *before, const
 			   direct.data);
 	if (busy.len)
 		cli_notice(cli, NOTICE_COMMAND_WARNING,
-			   "transfers that are under way keep the former way to %s: leave it open "
+			   "transfers that are under way keep the former way and login to %s: "
+			   "leave these open "
 			   "until they end",
 			   busy.data);
 }

@@ -2,6 +2,7 @@
 #include "cli/proxy/way.h"
 
 #include "base/text.h"
+#include "proto/proxy_login.h"
 
 #include <strings.h>
 
@@ -14,13 +15,6 @@ Hv__ProxyAccess *proxy_way(struct cli *cli)
 	    HV_OK)
 		return NULL;
 	return steal_ptr(r->proxy_access);
-}
-
-/* curl decodes "%41" in a login, so each byte is encoded. */
-static void add_encoded(struct buffer *b, const char *text)
-{
-	for (; *text; text++)
-		buffer_printf(b, "%%%02X", (unsigned char)*text);
 }
 
 char *proxy_curl_config(const Hv__Proxy *proxy, const char *url)
@@ -38,11 +32,9 @@ char *proxy_curl_config(const Hv__Proxy *proxy, const char *url)
 		buffer_printf(&b, ",%s", proxy->exceptions[i]);
 	buffer_printf(&b, "\"\n");
 	if (*proxy->user) {
-		buffer_printf(&b, "proxy-user = \"");
-		add_encoded(&b, proxy->user);
-		buffer_printf(&b, ":");
-		add_encoded(&b, proxy->password);
-		buffer_printf(&b, "\"\n");
+		_cleanup_free_ char *login = proxy_curl_login(proxy);
+
+		buffer_printf(&b, "proxy-user = \"%s\"\n", login);
 	}
 	return buffer_take(&b);
 }

@@ -4,10 +4,13 @@
 The law: a server is reached if and only if the proxy takes it or it is an exception, and the proxy's log tells which.
 """
 
+import base64
 import json
 import shutil
 import subprocess
+import threading
 from contextlib import contextmanager
+from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
 
@@ -18,6 +21,7 @@ from chat_services import chat_services
 from labkit import PATIENCE, TOP, wait_until
 from login_provider import Provider
 from media import write_iso
+from netns import inside
 from s3_server import KEY_ID, PORTS, SECRET_KEY, SWITCH, s3_server
 from test_api_page import log_in
 from test_vm_instant import wait_whole
@@ -102,6 +106,26 @@ def test_alerts_and_downloads_pass_the_proxy_and_its_refusals_are_named(lab, clu
             assert "cannot reach the server" in failure(cluster, "image", "add", f"{Provider.issuer}/b.iso")
         assert f"the proxy {PROXY} cannot be reached" in alert(lab, hook)
         assert f"the proxy {PROXY} cannot be reached" in failure(cluster, "image", "add", iso, "--name", "b.iso")
+
+
+def test_a_password_is_sent_as_typed_and_masked_in_a_refusal(lab, cluster):
+    """tinyproxy takes no percent sign in a password, and quotes no request."""
+    class Quoting(BaseHTTPRequestHandler):
+        def do_POST(self):
+            logins.append(self.headers["Proxy-Authorization"])
+            self.rfile.read(int(self.headers["Content-Length"]))
+            self.wfile.write(f"HTTP/1.0 403 Forbidden\r\n\r\nBlocked by policy: {logins[-1]}".encode())
+
+    logins, wanted = [], base64.b64encode(b"a%41:Sommer%2026").decode()
+    with inside(lab.network_of("sw")):
+        server = HTTPServer((SWITCH, 3128), Quoting)
+    with server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        lab.exec("host1", "hvcluster", "proxy", "set", PROXY, "--user", "a%41", "--password-file", "-", stdin="Sommer%2026")
+        said = alert(lab, f"http://{SWITCH}:{CHAT_PORT}/hook")
+        server.shutdown()
+    assert set(logins) == {f"Basic {wanted}"}
+    assert "Blocked by policy: Basic ***" in said and wanted not in said
 
 
 def test_the_setting_is_saved_and_exported_and_its_password_is_not_shown(lab, cluster):
