@@ -15,13 +15,16 @@
 #include <curl/curl.h>
 #include <netdb.h>
 #include <resolv.h>
+#include <nettle/base64.h>
 #include <sys/resource.h>
+#include <time.h>
 #include <unistd.h>
 
 #define INPUT_MAX (1 << 19) /* an incident's summary can have 100 KiB */
 #define ANSWER_MAX 8192
 #define TIMEOUT_S 25L /* below ALERT_TIMEOUT_MS, so that the cause is told */
 #define REASON_MAX 280
+#define STRICT_TEST_S 30
 /* curl would prefer GSSAPI, which Exchange offers, and fail for lack of a Kerberos ticket. */
 #define PASSWORD_LOGINS                                                                            \
 	"AUTH=PLAIN;AUTH=LOGIN;AUTH=NTLM;AUTH=CRAM-MD5;AUTH=DIGEST-MD5;AUTH=SCRAM-SHA-1;AUTH="     \
@@ -115,6 +118,8 @@ static bool perform(struct job *j)
 		       j->server);
 	else if (rc == CURLE_USE_SSL_FAILED)
 		printf("%s does not offer STARTTLS; see --tls", j->server);
+	else if (j->refused.len)
+		printf("%s has refused the mail for %s: %s", j->server, j->refused.data, refusal);
 	else if (*refusal)
 		printf("%s has refused the %s: %s", j->server,
 		       rc == CURLE_LOGIN_DENIED ? "login" : "mail", refusal);
@@ -178,6 +183,19 @@ static void set_server(const struct job *j, const char *from)
 	}
 }
 
+/*
+ * A closed mailbox must not silence the others, so only a test fails for it. Later alerts wait behind
+ * the test's repetitions, so those pass once the command has had its result.
+ */
+static bool is_fresh_test(const json_t *alert)
+{
+	struct tm made = {0};
+
+	return strcmp(alert_text(alert, "kind"), "test") == 0 &&
+	       (!strptime(alert_text(alert, "time"), "%Y-%m-%dT%H:%M:%SZ", &made) ||
+		time(NULL) - timegm(&made) < STRICT_TEST_S);
+}
+
 static bool send_mail(struct job *j)
 {
 	json_auto_t *alert = json_loads(j->alert, 0, NULL);
@@ -196,9 +214,7 @@ static bool send_mail(struct job *j)
 		j->list = curl_slist_append(j->list, strsep(&j->to, ","));
 	curl_easy_setopt(j->curl, CURLOPT_MAIL_FROM, from);
 	curl_easy_setopt(j->curl, CURLOPT_MAIL_RCPT, j->list);
-	/* A mailbox that is closed must not silence the others; only a test fails for it. */
-	curl_easy_setopt(j->curl, CURLOPT_MAIL_RCPT_ALLLOWFAILS,
-			 (long)(strcmp(alert_text(alert, "kind"), "test") != 0));
+	curl_easy_setopt(j->curl, CURLOPT_MAIL_RCPT_ALLLOWFAILS, (long)!is_fresh_test(alert));
 	curl_easy_setopt(j->curl, CURLOPT_UPLOAD, 1L);
 	curl_easy_setopt(j->curl, CURLOPT_READDATA, text);
 	curl_easy_setopt(j->curl, CURLOPT_DEBUGFUNCTION, on_traffic);
@@ -246,8 +262,13 @@ static void tell_refusal(const struct job *j, long status, const char *answer)
 static void note_secrets(struct job *j)
 {
 	_cleanup_free_ char *headers = hv_xstrdup(j->headers);
+	_cleanup_free_ char *login = hv_xasprintf("%s:%s", j->proxy.user, j->proxy.password);
+	_cleanup_free_ char *basic = hv_xcalloc(1, BASE64_ENCODE_RAW_LENGTH(strlen(login)) + 1);
 
-	buffer_printf(&j->secrets, "%s\n%s\n%s\n", j->password, j->proxy.password, j->url);
+	if (*j->proxy.user)
+		base64_encode_raw(basic, strlen(login), (const uint8_t *)login);
+	buffer_printf(&j->secrets, "%s\n%s\n%s\n%s\n", j->password, j->proxy.password, basic,
+		      j->url);
 	for (char *rest = headers, *line; (line = strsep(&rest, "\r\n"));) {
 		const char *colon = line + strcspn(line, ":");
 

@@ -84,8 +84,9 @@ def try_closed_mailbox(lab: Lab, cluster: Cluster) -> None:
 
     words = "alert add --name half mail gone@lab.invalid a@lab.invalid --server localhost --tls none"
     cluster.run(*words.split())
+    assert "refused the mail for <gone@lab.invalid> (550)" in cluster.run("alert", "test", "half", check=False).stderr
     cluster.run("disarm")
-    wait_until(warned, PATIENCE, "status names the refused recipient")
+    wait_until(warned, PATIENCE + 45, "alerts pass the failed test, and status names the refused recipient")
     cluster.run("alert", "remove", "half")
     cluster.run("arm")
     wait_until(lambda: not warned(), PATIENCE, "the warning ends with its receiver")
