@@ -56,6 +56,8 @@ static enum hv_rc take_options(struct cli *cli, Hv__LoginUser *user)
 static void show_new(struct cli *cli, const Hv__ControlResponse *response, const char *name,
 		     const char *password)
 {
+	if (*response->command->warning)
+		cli_notice(cli, NOTICE_COMMAND_WARNING, "%s", response->command->warning);
 	if (!cli->options.role)
 		cli_notice(cli, NOTICE_COMMAND_WARNING,
 			   "%s cannot log in without a grant: " QUOTED_CMD(

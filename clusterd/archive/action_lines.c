@@ -7,6 +7,7 @@
 #include "proto/message.h"
 #include "resource/controller/backup/backup.h"
 #include "resource/controller/vm/switched_off.h"
+#include "resource/state/login.h"
 #include "resource/state/journal.h"
 
 #include <string.h>
@@ -97,6 +98,22 @@ static const struct vm *named_vm(const struct step *s, const Hv__Command *cmd,
 	return adds && reply->rc != HV_OK ? NULL : cluster_vm_by_name(s->c, name);
 }
 
+/* Root's worker proposes each login, but the changes that come with one are the user's own. */
+static void set_user(Hv__ActionLine *l, const Hv__Command *cmd)
+{
+	const Hv__AccessLoginAdd *add = cmd->access_login_add;
+	_cleanup_free_ char *who = NULL, *actor = NULL;
+
+	message_set(&l->user, cmd->actor);
+	if (cmd->body_case != HV__COMMAND__BODY_ACCESS_LOGIN_ADD || !add->n_fields ||
+	    (add->source != SOURCE_LOCAL && add->source != SOURCE_LDAP) ||
+	    !login_name_valid(add->name))
+		return;
+	who = login_user_who(add->source, add->name);
+	actor = hv_xasprintf("%s%s", who, cmd->actor + strcspn(cmd->actor, "@"));
+	message_set(&l->user, actor);
+}
+
 static void add_command(struct step *s, const Hv__Command *cmd, const struct action *reply)
 {
 	const struct operation *op = reply->op ? cluster_op(s->c, reply->op) : NULL;
@@ -108,7 +125,7 @@ static void add_command(struct step *s, const Hv__Command *cmd, const struct act
 	l = add_line(s, cluster_index(s->c) * OPS_A_STEP, first_result(cmd, reply, op));
 	take(&l->action, words.action);
 	take(&l->details, words.details);
-	message_set(&l->user, cmd->actor);
+	set_user(l, cmd);
 	if (cmd->consequences && reply->rc == HV_OK)
 		message_set(&l->effects, cmd->consequences->text);
 	message_set(&l->vm, words.vm);

@@ -449,6 +449,7 @@ enum hv_rc command_prepare(const struct cluster *c, Hv__Command *cmd, struct com
 	if (rc == HV_OK) {
 		command_plan_warn(ret, quota_devices_warning(c, cmd));
 		command_plan_warn(ret, zone_case_warning(c, cmd));
+		warn_of_factors(c, cmd, ret);
 	}
 	return rc;
 }

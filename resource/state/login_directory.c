@@ -124,3 +124,10 @@ bool login_directory_keeps_names(const Hv__LoginDirectory *from, const Hv__Login
 	       strcmp(from->group_base, to->group_base) == 0 &&
 	       strcmp(from->user_attribute, to->user_attribute) == 0;
 }
+
+bool login_directory_keeps_logins(const Hv__LoginDirectory *from, const Hv__LoginDirectory *to)
+{
+	return login_directory_keeps_names(from, to) &&
+	       strcmp(from->user_filter, to->user_filter) == 0 &&
+	       (!from->primary_group || to->primary_group);
+}

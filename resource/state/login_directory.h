@@ -21,5 +21,7 @@ const char *login_directory_fault(const Hv__LoginDirectory *d);
 bool login_directory_keeps_account(const Hv__LoginDirectory *from, const Hv__LoginDirectory *to);
 /* Does each name of a user or group still mean the same one, as far as the settings show? */
 bool login_directory_keeps_names(const Hv__LoginDirectory *from, const Hv__LoginDirectory *to);
+/* False: a user who is logged in might be another one now, or have fewer rights. */
+bool login_directory_keeps_logins(const Hv__LoginDirectory *from, const Hv__LoginDirectory *to);
 
 #endif

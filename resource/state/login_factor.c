@@ -48,9 +48,14 @@ bool login_is_covered_by(const struct cluster *c, const struct access_token *log
 	return rights.role >= least || rights.best >= least;
 }
 
+enum role factor_least_role(const struct cluster *c)
+{
+	return role_named(cluster_setting(c, FACTOR_SETTING));
+}
+
 bool login_needs_factor(const struct cluster *c, const struct access_token *login)
 {
-	return login_is_covered_by(c, login, role_named(cluster_setting(c, FACTOR_SETTING)));
+	return login_is_covered_by(c, login, factor_least_role(c));
 }
 
 bool login_lacks_factor(const struct cluster *c, const struct access_token *login)

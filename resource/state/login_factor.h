@@ -3,8 +3,8 @@
  * login_factor.h - who needs a second factor, by the setting second_factor. PURE.
  *
  * A login has passed the second factor exactly if its user has one now, because each change of the
- * factor ends the user's logins. Roles can grow during a login, so each request asks again:
- * cluster_access_token_of_client() does not find a login that lacks a required factor.
+ * factor ends the user's logins. A grant or the setting ends the logins that then lack a required
+ * factor. Each request asks again, too: cluster_access_token_of_client() finds no such login.
  */
 #ifndef HV_RESOURCE_STATE_LOGIN_FACTOR_H
 #define HV_RESOURCE_STATE_LOGIN_FACTOR_H
@@ -30,6 +30,8 @@ bool login_has_factor(const struct api *api, const struct access_token *login);
 /* Would the setting cover the login if it named this role? Never a token, or single sign-on. */
 bool login_is_covered_by(const struct cluster *c, const struct access_token *login,
 			 enum role least);
+/* NO_ROLE: the setting is off. */
+enum role factor_least_role(const struct cluster *c);
 bool login_needs_factor(const struct cluster *c, const struct access_token *login);
 /* It needs one and has none, so it must not be used. */
 bool login_lacks_factor(const struct cluster *c, const struct access_token *login);

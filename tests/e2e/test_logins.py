@@ -15,7 +15,7 @@ from browser import Browser
 from cockpit_steps import choose, press, submit
 from directory_server import BASE, PASSWORD, READER, READER_PASSWORD, Directory
 from domain_controller import PASSWORD as DOMAIN_PASSWORD, Domain
-from labkit import TOP
+from labkit import PATIENCE, TOP, wait_until
 from login_provider import cookies_of
 from test_api_page import judge_looks
 from test_sso import refusal
@@ -190,7 +190,14 @@ def test_a_required_second_factor_needs_a_setup_code(lab, cluster):
     assert [client.get("/v1/vms").status for client in (annas, bens, token)] == [401, 200, 200]
     assert bens.post("/v1/tokens", {"name": "mine", "role": "viewer"}).status == 403
     cluster.run("project", "add", "web")
-    cluster.run("access", "grant", "add", "local:ben", "owner", "--project", "web")
+    for dry_run in ["--dry-run"], []:
+        said = " ".join(cluster.run("access", "grant", "add", "local:ben", "owner", "--project", "web", *dry_run).stderr.split())
+        assert "needs a setup code" in said and "ends 1 login" in said, said
+    assert "needs a setup code" in cluster.run("access", "user", "add", "cleo", "--role", "administrator").stderr
+    cluster.run("access", "user", "remove", "cleo")
+    assert "password alone" in cluster.run("settings", "set", "second_factor=off").stderr
+    assert bens.get("/v1/vms").status == 401, "the login has ended for good"
+    cluster.run("settings", "set", "second_factor=owner")
     assert bens.get("/v1/vms").status == 401 and not cluster.json("access", "login", "list")["logins"]
 
     for form in {}, {"new_password": "the thief's"}, {"second_factor": "off"}:
@@ -208,6 +215,9 @@ def test_a_required_second_factor_needs_a_setup_code(lab, cluster):
     annas = client_of(api, send(api, "anna", anna, code=recovery[0]))
     assert [(user["who"], user["by_setup_code"]) for user in annas.get("/v1/second-factors").json()["users"]] == [
         ("local:anna", True), ("local:ben", False)]
+    for reset in ("factor", "reset", "local:anna"), ("user", "set", "anna", "--no-second-factor"):
+        assert re.search("needs a setup code .* ends 2 logins", cluster.run("access", *reset, "--dry-run").stderr)
+    wait_until(lambda: re.search("local:anna@host1 +access user set +done", cluster.run("op", "history").stdout), PATIENCE, "her own change")
     assert re.search("local:anna +yes, recovery codes: 9 +setup code", cluster.run("access", "factor", "list").stdout)
     assert "already" in cluster.run("access", "factor", "setup-code", "local:anna", check=False).stderr
     for bad in "anna", "user:anna", "ldap-group:x":
@@ -391,10 +401,10 @@ def check_primary_group(api, domain):
     assert "--primary-group" not in cluster.run("access", "grant", "add", "ldap-group:team", "viewer", "--cluster").stderr
     assert "primary group Domain Users" in cluster.run("access", "directory", "lookup", "bob").stderr
     assert send(api, "bob", DOMAIN_PASSWORD, source="ldap").status == 403
-    cluster.run("access", "directory", "set", "--primary-group", "on")
+    assert "admits the whole domain" in cluster.run("access", "directory", "set", "--primary-group", "on").stderr
     bob = client_of(api, send(api, "bob", DOMAIN_PASSWORD, source="ldap"))
     assert {"Domain Users", "everybody"} <= set(bob.get("/v1/session").json()["groups"])
-    cluster.run("access", "directory", "set", "--primary-group", "off")
+    assert re.search(r"this ends \d+ login", cluster.run("access", "directory", "set", "--primary-group", "off").stderr)
     assert bob.get("/v1/vms").status == 401
     assert "global catalog" in domain.set(url="ldaps://127.0.0.1:3269").stderr
 

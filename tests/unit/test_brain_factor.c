@@ -266,9 +266,10 @@ Test(brain_factor, no_login_has_a_covered_role_without_a_second_factor)
 
 				if (m.logins[i].verified || !model_covers(&m.logins[i].by))
 					continue;
-				if (is_usable(m.logins[i].serial))
+				/* It has ended, and so cannot return with a smaller role. */
+				if (cluster_access_token_by_hash(w->c, hash))
 					cr_assert_fail("seed %u, step %d", seed, step);
-				refused_later += cluster_access_token_by_hash(w->c, hash) != NULL;
+				refused_later++;
 			}
 		}
 		world_free(w);

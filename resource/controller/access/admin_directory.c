@@ -30,9 +30,7 @@ struct answer admin_access_directory_set(struct cluster *c, const char *actor,
 				 "a new server or account needs the account's password");
 	journal_why(c, SEV_NOTICE, "access directory", "", d->base ? d->base : "none", to->base_dn,
 		    WHY(ADMIN, .subject = actor));
-	if (!login_directory_keeps_names(from, to) ||
-	    strcmp(from->user_filter, to->user_filter) != 0 ||
-	    (from->primary_group && !to->primary_group)) {
+	if (!login_directory_keeps_logins(from, to)) {
 		logins_end(c, SOURCE_LDAP, NULL);
 		d->generation = c->index;
 	}

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "proto/role.h"
+#include "resource/controller/access/admin_login.h"
 #include "resource/controller/admin.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
@@ -184,5 +185,6 @@ struct answer admin_grant_set(struct cluster *c, const char *actor, const Hv__Gr
 	}
 	tell(c, actor, g, role_named(cmd->role));
 	g->role = role_named(cmd->role);
+	logins_end_lacking(c);
 	return a;
 }

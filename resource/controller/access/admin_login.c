@@ -90,7 +90,8 @@ void logins_end_entry(struct cluster *c, const char *entry_id)
 
 void logins_end_lacking(struct cluster *c)
 {
-	end_logins(&c->api, lacks_factor, c);
+	if (factor_least_role(c) != NO_ROLE)
+		end_logins(&c->api, lacks_factor, c);
 }
 
 static bool end_named(struct cluster *c, const Hv__AccessLoginRemove *cmd)
