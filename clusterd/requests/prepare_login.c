@@ -118,13 +118,18 @@ static void warn_of_factor_set(const struct cluster *c, const Hv__AccessFactorSe
 			       struct command_plan *plan)
 {
 	const struct login_who who = login_who_read(set->who);
+	struct access_token user = {.source = SOURCE_LOCAL, .user = (char *)who.name};
+	const struct login_user *found[2];
 
-	if (!set->valid_s && !set->restored)
-		warn_of_reset(c,
-			      &(struct access_token){.source = who.name ? who.source : SOURCE_LDAP,
-						     .user = (char *)(who.name ? who.name : ""),
-						     .entry_id = set->entry_id},
-			      plan);
+	if (set->valid_s || set->restored)
+		return;
+	if (who.source != SOURCE_LOCAL) {
+		if (factor_set_entries(cluster_api(c), set, found) != 1)
+			return;
+		user = (struct access_token){
+		    .source = SOURCE_LDAP, .user = (*found)->note, .entry_id = (*found)->name};
+	}
+	warn_of_reset(c, &user, plan);
 }
 
 void warn_of_factors(const struct cluster *c, const Hv__Command *cmd, struct command_plan *plan)

@@ -23,6 +23,22 @@ const char *factor_set_fault(const Hv__AccessFactorSet *set)
 	return set->restored ? login_user_fault(set->restored) : NULL;
 }
 
+size_t factor_set_entries(const struct api *api, const Hv__AccessFactorSet *set,
+			  const struct login_user *ret[2])
+{
+	const char *name = login_who_read(set->who).name;
+	size_t count = 0;
+
+	for (size_t i = 0; i < api->n_entries && count < 2; i++) {
+		const struct login_user *u = &api->entries[i];
+
+		if (*set->entry_id ? strcmp(u->name, set->entry_id) == 0
+				   : name && strcmp(u->note, name) == 0)
+			ret[count++] = u;
+	}
+	return count;
+}
+
 const struct login_user *login_account(const struct api *api, const struct access_token *login)
 {
 	if (!login->user || login->source == SOURCE_PROVIDER)

@@ -24,6 +24,10 @@
 /* NULL, or a static sentence. Secrets may be empty, as in a debug bundle's history. */
 const char *factor_set_fault(const Hv__AccessFactorSet *set);
 
+/* The directory's users whom the command may mean: by its id, or else by their latest names. */
+size_t factor_set_entries(const struct api *api, const Hv__AccessFactorSet *set,
+			  const struct login_user *ret[2]);
+
 /* Where the second factor of the login's user is kept. NULL: nowhere, as for a token. */
 const struct login_user *login_account(const struct api *api, const struct access_token *login);
 bool login_has_factor(const struct api *api, const struct access_token *login);

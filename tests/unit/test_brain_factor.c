@@ -321,6 +321,22 @@ Test(brain_factor, a_replaced_setup_code_fails_in_a_login_that_has_begun)
 	world_free(w);
 }
 
+Test(brain_factor, a_reset_by_a_name_that_two_users_had_is_refused)
+{
+	Hv__AccessFactorSet reset = HV__ACCESS_FACTOR_SET__INIT;
+
+	begin(world_new(1));
+	grant(2, 1, false);
+	cr_assert(LOG_IN(2, ENROL) == HV_OK && LOG_IN(3, ENROL) == HV_OK);
+	reset.who = "ldap-user:a";
+	SEND(ACCESS_FACTOR_SET, access_factor_set, reset);
+	cr_assert(w->rc == HV_REFUSED && strstr(w->text, ids[3]) && API->n_entries == 2);
+	cr_assert_eq(set_factor(3, 0), HV_OK);
+	SEND(ACCESS_FACTOR_SET, access_factor_set, reset);
+	cr_assert(w->rc == HV_OK && !API->n_entries);
+	world_free(w);
+}
+
 static enum hv_rc prepare_login(Hv__AccessLoginAdd add)
 {
 	Hv__Command cmd = HV__COMMAND__INIT;

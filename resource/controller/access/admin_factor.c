@@ -126,24 +126,23 @@ void factor_change(struct cluster *c, const char *actor, struct account a, const
 
 /* ---- the administrators' command */
 
-static struct answer reset(struct cluster *c, const char *actor, const char *entry_id,
-			   const char *name)
+static struct answer reset(struct cluster *c, const char *actor, const Hv__AccessFactorSet *cmd)
 {
-	bool found = false;
+	const struct login_user *found[2];
+	size_t count = factor_set_entries(&c->api, cmd, found);
 
-	for (size_t i = 0; i < c->api.n_entries; i++) {
-		struct login_user *u = &c->api.entries[i];
-
-		if (*entry_id ? strcmp(u->name, entry_id) == 0 : strcmp(u->note, name) == 0) {
-			factor_change(c, actor, (struct account){u, SOURCE_LDAP}, &no_factor,
-				      false);
-			found = true;
-		}
-	}
-	return found ? answer_ok(0)
-		     : answer_no(HV_NOT_FOUND, LIST_HINT,
+	if (!count)
+		return answer_no(HV_NOT_FOUND, LIST_HINT,
 				 SUBJECT " has neither a second factor nor a setup code",
-				 name ? name : entry_id);
+				 *cmd->who ? cmd->who : cmd->entry_id);
+	if (count > 1)
+		return answer_no(HV_REFUSED, "hvcluster access factor reset ID",
+				 "several users had the name " SUBJECT
+				 " at their latest logins, such as %s and %s",
+				 cmd->who, found[0]->name, found[1]->name);
+	factor_change(c, actor, (struct account){(struct login_user *)*found, SOURCE_LDAP},
+		      &no_factor, false);
+	return answer_ok(0);
 }
 
 static struct answer give(struct cluster *c, const char *actor, const struct access_token *user,
@@ -191,7 +190,7 @@ struct answer admin_access_factor_set(struct cluster *c, const char *actor,
 	else if (who.source == SOURCE_LOCAL)
 		factor_change(c, actor, account_of(c, &user), &no_factor, false);
 	else
-		a = reset(c, actor, cmd->entry_id, who.name);
+		a = reset(c, actor, cmd);
 	drop_idle_entries(c);
 	users_renew_digest(&c->api);
 	return a;
