@@ -5,6 +5,7 @@
 #include "cli/parse/keys.h"
 #include "cli/parse/values.h"
 #include "resource/state/setting.h"
+#include "resource/state/login_factor.h"
 
 #define SETTINGS_MAX 128
 
@@ -47,6 +48,8 @@ static enum phase phase_of(const char *key, const json_t *section, const json_t 
 		return PHASE_SURVIVE;
 	if (value_is(key, "survive_zone") && flag_at(section, key))
 		return PHASE_SURVIVE;
+	if (value_is(key, FACTOR_SETTING)) /* it may end the caller's login */
+		return PHASE_DEMOTIONS;
 	if (value_is(key, "disk_witness") && *text_at(section, key))
 		return PHASE_NETWORKS;
 	return value_is(key, "vm_storage") && *text_at(section, key) ? PHASE_NETWORKS

@@ -17,6 +17,7 @@
 #include "cli/snapshot.h"
 #include "cli/vm/write_check.h"
 #include "resource/state/level.h"
+#include "resource/state/login_factor.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -223,15 +224,23 @@ enum hv_rc restore_send_step(struct cli *cli, const struct restore_step *step, b
 	return rc;
 }
 
+bool restore_may_end_login(const struct cli *cli, const struct restore_step *step)
+{
+	return cli->caller && step->action == RESTORE_ADD &&
+	       step->command->body_case == HV__COMMAND__BODY_SETTING_SET &&
+	       strcmp(step->command->setting_set->key, FACTOR_SETTING) == 0;
+}
+
 /* A command that is refused does not keep the others back. */
 static enum hv_rc send_steps(struct cli *cli, const struct restore_plan *plan,
-			     enum restore_action action)
+			     enum restore_action action, bool last)
 {
 	size_t failed = 0;
 	bool late = false;
 
 	for (size_t i = 0; i < plan->n_steps; i++) {
-		enum hv_rc rc = plan->steps[i].action == action
+		enum hv_rc rc = plan->steps[i].action == action &&
+					restore_may_end_login(cli, &plan->steps[i]) == last
 				    ? restore_send_step(cli, &plan->steps[i], &late)
 				    : HV_OK;
 
@@ -254,13 +263,16 @@ static enum hv_rc carry_out(struct cli *cli, const struct restore_plan *plan)
 	size_t starts = restore_plan_count(plan, RESTORE_START);
 	size_t skips = restore_plan_count(plan, RESTORE_SKIP);
 	enum hv_rc rc = adds || starts ? setup_confirm(cli) : HV_OK;
+	enum hv_rc last_rc;
 
-	if (rc == HV_OK)
-		rc = send_steps(cli, plan, RESTORE_ADD);
-	if (rc == HV_OK)
-		rc = send_steps(cli, plan, RESTORE_START);
 	if (rc != HV_OK)
 		return rc;
+	rc = send_steps(cli, plan, RESTORE_ADD, false);
+	if (rc == HV_OK)
+		rc = send_steps(cli, plan, RESTORE_START, false);
+	last_rc = restore_was_interrupted(rc) ? rc : send_steps(cli, plan, RESTORE_ADD, true);
+	if (rc != HV_OK || last_rc != HV_OK)
+		return rc != HV_OK ? rc : last_rc;
 	if (!cli->options.json) {
 		out_printf(&cli->out, PLAIN, "Restored: %zu.\n", adds);
 		if (starts)

@@ -7,6 +7,7 @@
 #include "cli/confirm.h"
 #include "cli/output/document.h"
 #include "cli/output/notice.h"
+#include "cli/config_backup/cmd_restore.h"
 
 #include <sys/prctl.h>
 
@@ -214,6 +215,11 @@ static enum hv_rc plan_and_run(struct recovery *r, bool acts)
 		recovery_show(r);
 	recovery_tell_newer(r);
 	recovery_tell_unmounted(r);
+	for (size_t i = 0; i < r->config.n_steps; i++)
+		if (restore_may_end_login(cli, &r->config.steps[i]))
+			cli_notice(cli, NOTICE_RESTORE_WARNING,
+				   "the last step requires second factors again, and ends your "
+				   "login if you have none; a recovery that fails leaves it out");
 	if (r->searches_later)
 		cli_notice(
 		    cli, NOTICE_RESTORE_PLAN,

@@ -17,6 +17,7 @@ from directory_server import BASE, PASSWORD, READER, READER_PASSWORD, Directory
 from domain_controller import PASSWORD as DOMAIN_PASSWORD, Domain
 from labkit import PATIENCE, TOP, wait_until
 from login_provider import cookies_of
+from test_api_front import Laptop
 from test_api_page import judge_looks
 from test_sso import refusal
 
@@ -227,6 +228,26 @@ def test_a_required_second_factor_needs_a_setup_code(lab, cluster):
     assert "second_factor: owner" in cluster.run("export").stdout
     cluster.run("settings", "set", "second_factor=off")
     assert send(api, "anna", anna).status == 200
+
+
+@pytest.mark.hosts(1)
+def test_a_restore_requires_the_second_factor_last(lab, cluster, tmp_path):
+    api = Api(cluster)
+    laptop = Laptop(api, tmp_path)
+    cluster.run("settings", "set", "second_factor=operator")
+    cluster.run("project", "add", "saved")
+    cluster.run("config", "save", "/srv/vms/saved")
+    cluster.run("project", "remove", "saved")
+    (lab.shared / "file").write_text("format: 1\nsettings: {second_factor: operator}\nprojects: {applied: {}}\n")
+    for words in ("config", "restore", str(lab.shared / "saved"), "--yes"), ("apply", str(lab.shared / "file"), "--yes"):
+        cluster.run("settings", "set", "second_factor=")
+        cluster.run("access", "user", "remove", "rescue", check=False)
+        password = cluster.json("access", "user", "add", "rescue", "--role=administrator")["password"]
+        token = cookies_of(send(api, "rescue", password))["__Host-hvcluster"]
+        laptop.log_in(token)
+        laptop.run(*words)
+        assert api.client(token).get("/v1/vms").status == 401
+    assert {project["name"] for project in cluster.json("project", "list")["projects"]} == {"saved", "applied"}
 
 
 @pytest.mark.hosts(2)
