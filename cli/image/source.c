@@ -28,12 +28,13 @@ static FILE *memory_file(void)
 /* Returns 0 or errno. A server that sends nothing for a minute is given up. */
 static int start_curl(const char *url, struct source *s)
 {
+	static const char write_out[] = "%{stderr}\n" PROXY_WRITE_OUT;
 	/* clang-format off */
 	const char *const argv[] = {
 		"curl", "--disable", "--config", "-", "--silent", "--show-error", "--fail", "--globoff",
 		"--location", "--max-redirs", "10", "--proto", "=http,https",
 		"--connect-timeout", "30", "--speed-limit", "1", "--speed-time", "60",
-		"--write-out", "%{stderr}\n" PROXY_WRITE_OUT, "--dump-header", "/proc/self/fd/3", "--url", url, NULL};
+		"--write-out", write_out, "--dump-header", "/proc/self/fd/3", "--url", url, NULL};
 	/* clang-format on */
 	_cleanup_free_ char *config = proxy_curl_config(s->proxy, NULL);
 	int ends[2];

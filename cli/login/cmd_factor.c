@@ -164,21 +164,39 @@ static enum hv_rc find_entry_if_possible(struct cli *cli, Hv__AccessFactorSet *s
 	return HV_OK;
 }
 
+/* As 'access user set --no-second-factor', which also works while an upgrade is unfinished. */
+static enum hv_rc reset_local(struct cli *cli, const char *name, const struct request_words *words)
+{
+	Hv__AccessUserSet set = HV__ACCESS_USER_SET__INIT;
+	Hv__LoginUser none = HV__LOGIN_USER__INIT;
+	Hv__Command command = HV__COMMAND__INIT;
+
+	set.name = (char *)name;
+	set.user = &none;
+	set.fields = (char *[]){"second_factor"};
+	set.n_fields = 1;
+	command.body_case = HV__COMMAND__BODY_ACCESS_USER_SET;
+	command.access_user_set = &set;
+	return cli_command(cli, &command, words);
+}
+
 enum hv_rc cmd_access_factor_reset(struct cli *cli)
 {
 	_cleanup_message_ Hv__AccessFactorSet *set = MESSAGE_NEW(access_factor_set);
 	_cleanup_free_ char *subject = hv_xasprintf("second factor of %s", cli->args[0]);
+	const struct request_words words = {subject, "reset", LIST_HINT, NULL, NULL};
 	Hv__Command command = HV__COMMAND__INIT;
 	enum hv_rc rc;
 
 	message_set(hv_uuid_valid(cli->args[0]) ? &set->entry_id : &set->who, cli->args[0]);
 	rc = check_word(cli, set);
+	if (rc == HV_OK && login_who_read(set->who).source == SOURCE_LOCAL)
+		return reset_local(cli, login_who_read(set->who).name, &words);
 	if (rc == HV_OK && login_who_read(set->who).source == SOURCE_LDAP)
 		rc = find_entry_if_possible(cli, set);
 	if (rc != HV_OK)
 		return rc;
 	command.body_case = HV__COMMAND__BODY_ACCESS_FACTOR_SET;
 	command.access_factor_set = set;
-	return cli_command(cli, &command,
-			   &(struct request_words){subject, "reset", LIST_HINT, NULL, NULL});
+	return cli_command(cli, &command, &words);
 }

@@ -101,8 +101,11 @@ static bool lacks_receiver(const struct view *v)
 static bool lacks_page(const struct view *v)
 {
 	const struct api *api = cluster_api(v->c);
+	bool has_login = api->provider.issuer || api->directory.n_urls;
 
-	return !api->enabled || !(api->n_users || api->provider.issuer || api->directory.n_urls);
+	for (size_t i = 0; i < api->n_users; i++)
+		has_login = has_login || !api->users[i].disabled;
+	return !api->enabled || !has_login;
 }
 
 static const struct step {

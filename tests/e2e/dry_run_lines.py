@@ -97,7 +97,7 @@ LINES = {
     "access user add": "{user}", "access user set": "{user} --disable", "access user remove": "{user}",
     "access directory set": "--url nosuch", "access directory remove": "", "access provider set": "--issuer nosuch",
     "access factor setup-code": "local:{user}", "access factor reset": "local:{user}", "access provider remove": "",
-    "access login remove": "nosuch",
+    "access login remove": "nosuch", "proxy set": "http://127.0.0.1:1; socks5://127.0.0.1:1", "proxy remove": "",
     "project add": "{project}", "project set": "{project} --max-vms 9", "project enforce": "{project}", "project remove": "{project}",
     "project assign": "{project} {vm}", "project release": "{vm}",
 }
