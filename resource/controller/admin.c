@@ -18,6 +18,7 @@
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 #include "resource/state/login_factor.h"
+#include "resource/state/overlay_list.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -66,6 +67,7 @@ struct answer admin_quorum_force(struct cluster *c, const char *actor, const Hv_
 			     *names ? " and confirmed that " : "", names,
 			     *names ? " cannot run any more" : "");
 	journal(c, SEV_WARNING, "quorum", "", "lost", "forced", cause);
+	overlay_doubt_all(c);
 	return answer_ok(0);
 }
 

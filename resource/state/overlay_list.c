@@ -17,6 +17,21 @@ void overlay_doubt(struct cluster *c, struct vm *vm)
 	vm_touch(c, vm);
 }
 
+void overlay_doubt_all(struct cluster *c)
+{
+	for (size_t i = 0; gate_open(c, GATE_NEWEST_CHAIN) && i < cluster_vm_count(c); i++) {
+		struct vm *vm = (struct vm *)cluster_vm_at(c, i);
+		const struct node *host = vm->node ? cluster_node(c, vm->node) : NULL;
+
+		/* Only a start ends the doubt. A host that is online knows the disks of its VMs. */
+		if ((host && host->state == NODE_ONLINE) || vm->is_template ||
+		    vm_is_replica_copy(vm))
+			continue;
+		overlay_doubt(c, vm);
+		vm->compare_snapshots |= vm->find_overlays && vm->snapshots.n_files && !vm->task;
+	}
+}
+
 void overlays_forget(struct vm *vm)
 {
 	for (size_t i = 0; i < vm->n_overlays; i++)

@@ -10,6 +10,8 @@
 
 /* The VM's owner was lost, and the VM is proven absent: its next start looks for overlays. */
 void overlay_doubt(struct cluster *c, struct vm *vm);
+/* The log may be older than the disks: a host that is missing may have run any VM since. */
+void overlay_doubt_all(struct cluster *c);
 void overlays_forget(struct vm *vm);
 /* OVERLAY_LATEST, and what the snapshot tree has as disks. Other tools' overlays wait for the start. */
 void overlays_forget_attached(struct vm *vm);

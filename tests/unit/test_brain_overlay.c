@@ -105,6 +105,24 @@ Test(brain_overlay, the_only_one_is_used)
 	assert_starts_with(w, SNAPSHOT);
 }
 
+Test(brain_overlay, a_forced_quorum_doubts_the_disks_of_vms_that_its_log_has_as_stopped)
+{
+	struct world *w = world_new(3);
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__QuorumForce force = HV__QUORUM_FORCE__INIT;
+
+	running_vm(w, "db1", 1);
+	vm_add(w, "web1", 1, 0, false);
+	cmd.body_case = HV__COMMAND__BODY_QUORUM_FORCE;
+	cmd.quorum_force = &force;
+	command(w, &cmd);
+	cr_assert(!vm(w, "db1")->find_overlays);
+	vm_start(w, "web1", "");
+	cr_assert(vm(w, "web1")->find_overlays);
+	found_one(w, overlay(SNAPSHOT, DISK));
+	assert_starts_with(w, SNAPSHOT);
+}
+
 /* web1 comes from a backup, and is being started. */
 static struct world *restored(uint32_t level)
 {
