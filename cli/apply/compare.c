@@ -4,6 +4,7 @@
 #include "cli/apply/defaults.h"
 #include "cli/apply/identity.h"
 #include "cli/apply/left_out.h"
+#include "cli/apply/own_access.h"
 #include "cli/apply/references.h"
 #include "cli/output/notice.h"
 #include "proto/tags.h"
@@ -232,6 +233,8 @@ enum hv_rc compare_all(struct plan *plan)
 		else
 			rc = left_out_section(plan);
 	}
+	if (rc == HV_OK)
+		rc = own_access_goes_last(plan);
 	plan_sort(plan);
 	return rc;
 }

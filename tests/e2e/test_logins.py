@@ -250,6 +250,24 @@ def test_a_restore_requires_the_second_factor_last(lab, cluster, tmp_path):
     assert {project["name"] for project in cluster.json("project", "list")["projects"]} == {"saved", "applied"}
 
 
+@pytest.mark.hosts(1)
+def test_a_pruning_caller_keeps_its_access_until_the_last_step(lab, cluster, tmp_path):
+    def prune(settings, status=0):
+        (lab.shared / "file").write_text(f"format: 1\ncluster: {lab.name}\n{settings}projects: {{red: {{}}}}\ngrants: {{}}\n")
+        return laptop.run("apply", str(lab.shared / "file"), "--yes", "--prune", status=status)
+
+    def grantees():
+        return [grant["who"] for grant in cluster.json("access", "grant", "list")["grants"]]
+
+    api = Api(cluster)
+    laptop = Laptop(api, tmp_path)
+    passwords = {name: cluster.json("access", "user", "add", name, "--role=administrator")["password"] for name in ("al", "me", "zed")}
+    laptop.log_in(cookies_of(send(api, "me", passwords["me"]))["__Host-hvcluster"])
+    assert "ends your login" in prune("settings: {second_factor: operator}\n", status=4).stderr and len(grantees()) == 3
+    prune("")
+    assert grantees() == []
+
+
 @pytest.mark.hosts(2)
 def test_an_entry_with_two_names_is_one_user(lab, cluster):
     def ldap(user, password=PASSWORD, where="host1", **form):
