@@ -195,10 +195,10 @@ static void of_replace(const struct work *w)
 	const Hv__Replacement *r = ((const Hv__VmFiles *)w->data)->replacement;
 	bool swaps = files_swap(w->data);
 
-	if (r->n_old_files && swaps)
-		add_loss(w->cmp, w->name, w->to_trash, "its present state");
-	else if (r->n_old_files)
-		lose_disks(w, r->keeps_disks ? "the replaced disks" : "its present disks");
+	if (r->n_old_files)
+		lose_disks(w, swaps	       ? "its present state"
+			      : r->keeps_disks ? "the replaced disks"
+					       : "its present disks");
 	(swaps ? of_untrash : of_new_files)(w);
 }
 

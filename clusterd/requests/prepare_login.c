@@ -213,10 +213,15 @@ void warn_of_second_factor(const struct cluster *c, const char *value, struct co
 	if (s.least == before)
 		return;
 	if (before != NO_ROLE && (s.least == NO_ROLE || s.least > before)) {
-		command_plan_warn(plan, hv_xasprintf("users with the role %s can then log in by "
+		command_plan_warn(plan, hv_xasprintf("users with the role %s%s can then log in by "
 						     "their password alone, unless they have a "
 						     "second factor",
-						     role_name(before)));
+						     role_name(before),
+						     before == ADMIN	  ? ""
+						     : s.least == NO_ROLE ? " or a higher one"
+						     : s.least > before + 1
+							 ? ", or another below the new value,"
+							 : ""));
 		return;
 	}
 	for (size_t i = 0; i < api->n_logins; i++)
