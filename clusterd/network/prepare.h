@@ -18,9 +18,13 @@ struct nic_settings {
 /* Takes them out of the change, before that is planned. */
 struct nic_settings nic_settings_take(Hv__VmChange *change);
 void nic_settings_done(struct nic_settings *s);
-/* Both write the command's NicWishes. This one is for a planned change. */
+/* All three write the command's NicWishes. This one is for a planned change. */
 enum hv_rc prepare_addresses_of_change(const struct cluster *c, Hv__VmTask *task,
 				       Hv__VmChange *change, const struct nic_settings *settings,
+				       struct command_plan *plan);
+/* For a revert to a snapshot with this definition. */
+enum hv_rc prepare_addresses_of_revert(const struct cluster *c, const struct vm *vm,
+				       Hv__VmTask *task, const char *xml,
 				       struct command_plan *plan);
 /* For any prepared command, if it adds a VM or restores one in place. */
 enum hv_rc prepare_addresses_of_vm(const struct cluster *c, Hv__Command *cmd,

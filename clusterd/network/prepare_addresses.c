@@ -240,6 +240,29 @@ enum hv_rc prepare_addresses_of_change(const struct cluster *c, Hv__VmTask *task
 	return finish(&w, rc, sets_seed && vm->nic_addresses, &task->nic_wishes);
 }
 
+/* A NIC that comes back has its address still, unless another VM has got that meanwhile. */
+enum hv_rc prepare_addresses_of_revert(const struct cluster *c, const struct vm *vm,
+				       Hv__VmTask *task, const char *xml, struct command_plan *plan)
+{
+	struct wishing w = {c, vm, vm->name, vm->project, plan->by_owner, .plan = plan};
+	_cleanup_vm_nics_ struct vm_nics planned = nics_in(xml);
+	enum hv_rc rc = HV_OK;
+
+	begin(&w);
+	for (size_t i = 0; rc == HV_OK && i < planned.count; i++) {
+		rc = wish_for_nic(&w, &planned.at[i], (uint32_t)i + 1, &(struct nic_ask){0});
+		if (rc == HV_OK && gives_address(w.wishes->nics[i]))
+			command_plan_warn(
+			    plan,
+			    hv_xasprintf("NIC %zu comes back, and gets a new address on network %s "
+					 "(see 'hvcluster nic list %s'): a guarded guest is cut "
+					 "off until it uses that one",
+					 i + 1, w.wishes->nics[i]->network, vm->name));
+	}
+	keep_present(&w, &planned);
+	return finish(&w, rc, false, &task->nic_wishes);
+}
+
 /* ---- a new or restored VM */
 
 static void read_former(const Hv__VmAdd *add, const Hv__VmFiles *files, struct nic_addresses *ret)

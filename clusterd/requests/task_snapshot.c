@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Refuses a snapshot that the brain of level 4 could not undo safely, and checks what a revert brings back. */
+#include "clusterd/network/prepare.h"
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/command_plan.h"
 #include "clusterd/requests/definition_check.h"
@@ -84,6 +85,8 @@ static enum hv_rc prepare_revert(const struct cluster *c, const struct vm *vm, H
 	if (!d->needs)
 		return HV_OK;
 	rc = check_reverted(c, vm, d->needs, plan);
+	if (rc == HV_OK && *d->needs->xml)
+		rc = prepare_addresses_of_revert(c, vm, task, d->needs->xml, plan);
 	message_set(&d->needs->xml, "");
 	if (!gate_open(c, GATE_REVERT_NEEDS))
 		hv__revert_needs__free_unpacked(steal_ptr(d->needs), NULL);
