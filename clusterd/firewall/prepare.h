@@ -26,6 +26,13 @@ void nic_guard_take_settings(const struct vm *vm, Hv__VmChange *change, Hv__VmTa
 enum hv_rc prepare_task_guard(const struct cluster *c, Hv__VmTask *task, const char *xml,
 			      struct command_plan *plan);
 
+/* ---- stale_rules.c */
+/* The host that runs the VM and gets no new rules now, or NULL. */
+const struct node *firewall_stale_host(const struct cluster *c, const struct vm *vm);
+/* For any prepared command, if it may change what such a host is to filter. */
+void warn_of_stale_rules(const struct cluster *c, const Hv__Command *cmd,
+			 struct command_plan *plan);
+
 /* ---- upgrade.c */
 /* The connections that level 20 will close; NULL: none, or the cache is not filled yet. The caller frees. */
 char *firewall_upgrade_warning(const struct cluster *c, struct kept_cache *kept);

@@ -450,6 +450,7 @@ enum hv_rc command_prepare(const struct cluster *c, Hv__Command *cmd, struct com
 		command_plan_warn(ret, quota_devices_warning(c, cmd));
 		command_plan_warn(ret, zone_case_warning(c, cmd));
 		warn_of_factors(c, cmd, ret);
+		warn_of_stale_rules(c, cmd, ret);
 	}
 	return rc;
 }

@@ -318,6 +318,17 @@ static void note_exceptions(const struct inquiry *in)
 					"project: and group: also know a VM by its MAC address."));
 }
 
+static void note_stale_rules(const struct inquiry *in, const struct party *party)
+{
+	const struct node *host = party->vm ? firewall_stale_host(in->c, party->vm) : NULL;
+
+	if (host)
+		MESSAGE_APPEND(in->out, notes,
+			       hv_xasprintf("THIS MAY NOT HOLD YET: %s runs on %s, which is out of "
+					    "reach and keeps the rules that it had when it left.",
+					    party->name, host->name));
+}
+
 /* VMs that share a network are taken to talk on that one. */
 static void explain(struct inquiry *in)
 {
@@ -325,6 +336,8 @@ static void explain(struct inquiry *in)
 
 	out->client = view_str(in->client.name);
 	out->server = view_str(in->server.name);
+	note_stale_rules(in, &in->client);
+	note_stale_rules(in, &in->server);
 	add_pairs(in, false);
 	if (!out->n_paths)
 		add_pairs(in, true);

@@ -164,6 +164,9 @@ def test_an_address_comes_back_with_its_guest(site):
     assert site.ips("web") == ["10.9.0.4"]
     site.run("vm snapshot create web before --wait", "nic remove web 1", "nic add web lan", "vm snapshot revert web before --yes --wait")
     assert site.ips("web") == ["10.9.0.4"]
+    site.run("nic remove web 1", "nic set old 2 ip=10.9.0.4")
+    assert "gets a new address" in site.run("vm snapshot revert web before --yes --wait")
+    assert len(site.ips("web")) == 1 and site.ips("web") != site.ips("old") == ["10.9.0.4"]
 
 
 @pytest.mark.hosts(1)
@@ -256,6 +259,11 @@ def test_wait_names_a_host_that_lacks_the_rules(site):
         assert desk.connects("10.9.0.2", 22)
     site.lab.signal("host2", "join-server", "STOP")
     assert "stored, but host2 may still have the former rules" in site.refusal("firewall set web --allow ping --wait")
+    site.lab.end_service("host2", "clusterd")
+    site.cluster.wait_node("host2", "manager-down")
+    for change in "firewall set web --remove-allow ssh", "vm set web guard=on", "tag add web old":
+        assert "VMs on host2 KEEP THEIR FORMER firewall rules" in site.run(change)
+    assert "MAY NOT HOLD YET" in site.run("firewall explain web --from 10.9.0.1 tcp/22") and desk.connects("10.9.0.2", 22)
     site.lab.off("host2")
     site.cluster.wait_node("host2", "offline")
     assert "host2 gets the rules when it is back" in site.run("firewall set web --allow gre --wait")
