@@ -11,7 +11,7 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from api import Api
+from api import Api  # type: ignore[attr-defined]  # mypy finds the folder api/
 from browser import Browser
 from labkit import Cluster, wait_until
 from lun_lab import add_storage
