@@ -155,7 +155,6 @@ static enum hv_rc prepare_fence_confirm(const struct cluster *c, Hv__FenceConfir
 	return HV_OK;
 }
 
-/* A node that is lost may be fenced behind the barrier, too: the entry itself proves nothing. */
 static enum hv_rc prepare_node_resume(const struct cluster *c, const Hv__NodeResume *resume,
 				      struct command_plan *plan)
 {
@@ -163,6 +162,16 @@ static enum hv_rc prepare_node_resume(const struct cluster *c, const Hv__NodeRes
 	return HV_OK;
 }
 
+/* A disarmed cluster fences nobody, so its barrier would never be lifted. */
+static enum hv_rc prepare_arm(const struct cluster *c, const Hv__Arm *arm,
+			      struct command_plan *plan)
+{
+	if (!arm->disarm && cluster_barrier(c) && gate_open(c, GATE_ARM_AT_BARRIER))
+		plan->type = RL_FENCE;
+	return HV_OK;
+}
+
+/* A node that is lost may be fenced behind the barrier, too: the entry itself proves nothing. */
 static enum hv_rc prepare_node_fence(const struct cluster *c, const Hv__NodeFence *fence,
 				     struct command_plan *plan)
 {

@@ -122,7 +122,7 @@
 	X(ROLL_CONTINUE,  roll_continue,  RollContinue,  roll_continue_valid, prepare_nothing,      GATE_ROLL,           true,  false, PER_VM) \
 	X(DRILL,          drill,          Drill,         drill_valid,        prepare_drill,         GATE_DRILL,          true,  false, PER_VM) \
 	X(ROLL_CANCEL,    roll_cancel,    RollCancel,    any_valid,          prepare_nothing,       GATE_ROLL,           false, false, NO_VM) \
-	X(ARM,            arm,            Arm,           any_valid,          prepare_nothing,       GATE_NONE,           false, false, NO_VM) \
+	X(ARM,            arm,            Arm,           any_valid,          prepare_arm,           GATE_NONE,           false, !cmd->arm->disarm && gate_open(c, GATE_ARM_AT_BARRIER), NO_VM) \
 	X(SITE_SHUTDOWN,  site_shutdown,  SiteShutdown,  any_valid,          prepare_site_shutdown, GATE_SITE,           false, false, PER_VM) \
 	X(SITE_STARTUP,   site_startup,   SiteStartup,   any_valid,          prepare_site_startup,  GATE_SITE,           false, false, PER_VM) \
 	X(UPGRADE_FINISH, upgrade_finish, UpgradeFinish, any_valid,          prepare_upgrade_finish, GATE_UPGRADE_FINISH, false, false, NO_VM) \

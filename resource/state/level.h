@@ -205,6 +205,8 @@
 	X(HUNG_HOST, 20, "a host whose guests' storage hangs is given up")                         \
 	X(DIRECT_LEASE, 19, "a host that is still heard keeps its VMs")                            \
 	X(HEARD_OWNER, 20, "no start elsewhere while a host that is heard may run the VM")         \
+	X(ARM_AT_BARRIER, 20, "arming without a majority of the hosts")                            \
+	X(FORCED_DOUBT, 20, "the search for overlays after a forced quorum")                       \
 	X(PROOF_KIND, 20, "a proof records that its host runs on")                                 \
 	X(DISK_WITNESS, 19, "the disk witness")                                                    \
 	X(BAD_LINK, 19, "VMs leave a host that loses packets")                                     \

@@ -19,7 +19,7 @@ void overlay_doubt(struct cluster *c, struct vm *vm)
 
 void overlay_doubt_all(struct cluster *c)
 {
-	for (size_t i = 0; gate_open(c, GATE_NEWEST_CHAIN) && i < cluster_vm_count(c); i++) {
+	for (size_t i = 0; gate_open(c, GATE_FORCED_DOUBT) && i < cluster_vm_count(c); i++) {
 		struct vm *vm = (struct vm *)cluster_vm_at(c, i);
 		const struct node *host = vm->node ? cluster_node(c, vm->node) : NULL;
 

@@ -156,6 +156,17 @@ def test_hands_off_around_a_power_cut(drill):
     drill.speak(vms, elsewhere_than=["host3"])
 
 
+@pytest.mark.hosts(2)
+def test_hands_off_around_a_power_cut_of_one_of_two(drill):
+    """the same with two hosts: the one that is left can be armed, although it has no majority"""
+    vms = drill.guests(2, on="host2", linux=0)
+    drill.cluster.run("disarm")
+    drill.cut("host2")
+    drill.cluster.wait_node("host2", "lost")
+    drill.cluster.run("arm")
+    drill.speak(vms, elsewhere_than=["host2"])
+
+
 def test_hands_off_while_the_network_is_gone(drill):
     """disarm, every host's cluster network is cut for 20 s, joined, arm: nobody fenced, no VM touched"""
     vms = drill.guests(3)
