@@ -53,6 +53,17 @@ static bool can_have_bitmap(const json_t *node)
 	       strcmp(member_text(json_object_get(specific, "data"), "compat"), "1.1") == 0;
 }
 
+static uint64_t layer_bytes(const json_t *node)
+{
+	return member_number(json_object_get(node, "image"), "virtual-size");
+}
+
+/* QEMU merges no bitmaps of different sizes, and libvirt 9.0 may crash at that refusal. */
+static bool can_merge(const struct live *l, const struct live_disk *d, xmlNodePtr layer)
+{
+	return layer_bytes(node_of(l, layer)) == layer_bytes(node_of(l, d->top));
+}
+
 /*
  * A snapshot continues the bitmap in its new layer. The layers that have it must reach down to the
  * one in which it was made. Once that layer is merged, a bitmap of the same name may be incomplete:
@@ -73,7 +84,7 @@ void live_find_bitmap(const struct live *l, struct live_disk *d, const char *ori
 		const json_t *bitmap = bitmap_find(node_of(l, layer), l->bitmap);
 		json_auto_t *its = bitmaps_sound_in_node(node_of(l, layer), l->bitmap);
 
-		if (bitmap && (ended || !bitmap_is_sound(bitmap))) {
+		if (bitmap && (ended || !bitmap_is_sound(bitmap) || !can_merge(l, d, layer))) {
 			d->incremental = false;
 			return;
 		}
@@ -91,7 +102,7 @@ static uint64_t size_of(const struct live *l, const char *name, const json_t *no
 	virDomainBlockInfo info;
 
 	if (can_have_bitmap(node))
-		return member_number(json_object_get(node, "image"), "virtual-size");
+		return layer_bytes(node);
 	if (virDomainGetBlockInfo(l->domain, name, &info, 0) != 0)
 		fail_libvirt(l, name);
 	return info.capacity;

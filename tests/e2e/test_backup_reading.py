@@ -88,6 +88,20 @@ def test_short_jobs_make_one_moment(lab, cluster):
     backups.check(last)
 
 
+@pytest.mark.hosts(1)
+def test_a_disk_grows_above_a_snapshot(lab, cluster):
+    backups = Backups(cluster)
+    add_tiny(cluster, VM)
+    backups.take(VM)
+    cluster.run("vm", "snapshot", "create", VM, "small", "--wait")
+    cluster.run("disk", "resize", VM, "vda", "+4M")
+    for byte in 1, 2:
+        write(lab, VM, byte, 9 << 10)
+        point = backups.take(VM)
+        assert backups.disk(point)[9 * MIB] == byte
+    assert mib_read(point) < 1
+
+
 @pytest.mark.luns(1)
 def test_disks_are_added_and_grown_and_a_lun_is_read_whole(lab, cluster):
     backups = Backups(cluster, "--bandwidth", "4M")     # which makes packs small
