@@ -124,7 +124,9 @@ static enum hv_rc send_replacement(struct cli *cli, const char *from, const stru
 			 *plan->files->pool ? plan->files->pool : plan->files->folder);
 	Hv__VmTask task = HV__VM_TASK__INIT;
 	Hv__VmFiles *files = plan->files;
-	enum hv_rc rc = r->found ? HV_OK : new_vm_check_hosts(cli, plan->xml, files, NULL);
+	enum hv_rc rc =
+	    r->found ? HV_OK
+		     : new_vm_check_hosts(cli, plan->xml, files, *r->keeper ? r->keeper : NULL);
 
 	if (rc == HV_OK)
 		rc = confirm_plan(cli, answer);

@@ -25,8 +25,9 @@ struct restore {
 	/* The caller has asked the hosts, and gives `kept_disks` and `lost_disks`. May be NULL. */
 	const Hv__BackupQuery *found;
 	struct host_replies planned;
-	Hv__BackupPlan *answer;	    /* in `planned` */
-	char uuid[HV_UUID_LEN + 1]; /* of the VM that a typed name means; empty: not looked up */
+	Hv__BackupPlan *answer;	      /* in `planned` */
+	char uuid[HV_UUID_LEN + 1];   /* of the VM that a typed name means; empty: not looked up */
+	char keeper[HV_NAME_MAX + 1]; /* has the local disks that stay; empty: none do */
 	bool runs_here;
 	bool held;	 /* a paired site may run the VM, so it is not started */
 	bool fails_over; /* the VM is a copy, and is taken over by the same operation */

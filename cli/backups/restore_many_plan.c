@@ -420,7 +420,9 @@ static void plan_restore(struct many *m, struct many_vm *vm, const Hv__VmInfo *p
 		rc = restore_prepare(m->cli, &m->shared, r);
 	if (rc == HV_OK)
 		rc = new_vm_check_hosts(m->cli, r->answer->plan->xml, r->answer->plan->files,
-					vm->replaces ? NULL : r->planned.at[0].node);
+					!vm->replaces ? r->planned.at[0].node
+					: *r->keeper  ? r->keeper
+						      : NULL);
 	if (rc == HV_OK)
 		take_keys(m->cli, vm);
 	many_turn_end(m, vm, &turn, rc);

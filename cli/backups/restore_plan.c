@@ -289,6 +289,8 @@ static enum hv_rc plan_in_place(struct cli *cli, const struct restore_shared *s,
 		return rc;
 	ret->runs_here = *vm->node;
 	plan = ret->answer->plan;
+	if (plan->files->replacement->keeps_disks)
+		snprintf(ret->keeper, sizeof(ret->keeper), "%s", vm->disk_host);
 	message_set(&plan->name, vm->name);
 	message_set(&plan->xml, plan->files->replacement->xml);
 	return HV_OK;

@@ -184,6 +184,27 @@ static const char *remedy(const struct host_replies *hosts, bool is_new)
 	return "fix that" COMMA_OR ADD_OPT("--force") " to go on without those hosts";
 }
 
+/* New local disks must lie on the host that has the VM's other local files. NULL: the maker will do. */
+static const char *host_of_other_files(struct cli *cli, const Hv__CanRunQuery *request,
+				       const struct host_replies *hosts, const char *maker)
+{
+	const char *able = NULL;
+	bool lacks = false;
+
+	for (const struct host_reply *h = hosts->at; maker && h < hosts->at + hosts->count; h++) {
+		const Hv__CanRunAnswer *answer = h->body;
+
+		if (strcmp(h->node, maker) == 0)
+			lacks = has_obstacle(answer, "file");
+		else if (answer && !answer->n_obstacles)
+			able = h->node;
+	}
+	return lacks && able && places_exclude(cli, request, able, maker) &&
+		       !places_exclude(cli, request, able, able)
+		   ? able
+		   : NULL;
+}
+
 enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFiles *files,
 			      const char *maker)
 {
@@ -194,6 +215,7 @@ enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFile
 	_cleanup_free_ char *text = NULL;
 	bool copy = files && (*files->source_sum || files->backup);
 	size_t len, unable = 0, excluded = 0;
+	const char *holder;
 	enum hv_rc rc;
 	FILE *out;
 
@@ -211,6 +233,12 @@ enum hv_rc new_vm_check_hosts(struct cli *cli, const char *xml, const Hv__VmFile
 	rc = cli_query(cli, &query, &hosts);
 	if (rc != HV_OK)
 		return rc;
+	holder = host_of_other_files(cli, request, &hosts, maker);
+	if (holder)
+		return cli_fail(
+		    cli, HV_REFUSED, SAME_COMMAND " on that host, or a shared storage",
+		    "the new disks would be local to %s, but the VM needs a file that only %s has",
+		    maker, holder);
 	out = open_memstream(&text, &len);
 	hv_assert(out);
 	for (size_t i = 0; i < hosts.count; i++)

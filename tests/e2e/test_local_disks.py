@@ -279,6 +279,21 @@ def test_clones_move_and_a_dead_hosts_vm_is_restored_elsewhere(lab, cluster):
     assert all(same)
 
 
+@pytest.mark.hosts(2)
+def test_a_restore_goes_to_the_host_of_a_local_disk_that_stays(lab, cluster):
+    add_storage(cluster)
+    cluster.run("backups", "target", "add", "nas", "/srv/vms/nas")
+    cluster.run("vm", "create", "db", "--memory", "32M", "--disk", "8M", "--disk", "8M", "--storage", "own", "--stopped", "--wait",
+                host="host2")
+    cluster.run("vm", "set", "db", "backup_skip=vdb")
+    cluster.run("vm", "backup", "db", "--target", "nas", "--wait")
+    cluster.run("vm", "restore", "db", "--replace", "--yes", "--start", "--wait", host="host1")
+    assert cluster.vms()["db"]["node"] == "host2"
+    cluster.run("vm", "remove", "db", "--stop", "--wait")
+    assert "only host2 has" in cluster.run("vm", "restore", "db", "--force", host="host1", check=False).stderr
+    cluster.run("vm", "restore", "db", "--start", "--wait", host="host2")
+
+
 def migrate_and_kill(db, actor, phase, cut):
     lab, source = db.lab, db.host()
     target = "host2" if source == "host1" else "host1"
