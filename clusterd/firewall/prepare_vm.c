@@ -208,6 +208,11 @@ static enum hv_rc check_new(const struct cluster *c, const Hv__Command *cmd, con
 	command_plan_warn(plan, firewall_closed_text(c, draft));
 	if (IS(VM_TASK))
 		warn_of_copy(c, cmd->vm_task, draft, plan);
+	else if (cluster_firewall(c)->n_groups && !firewall_binds(c, draft))
+		command_plan_warn(plan,
+				  hv_xasprintf("VM %s is added OPEN: a definition has no firewall "
+					       "groups or guards, also if the VM once had some",
+					       draft->name));
 	return firewall_check_definition(c, draft, add->xml, plan);
 }
 

@@ -145,6 +145,30 @@ static void warn_of_others(const struct subnets *old, const struct subnets *next
 			      next->of->server));
 }
 
+/* A host that is left out serves the network no more, but nothing moves its guests. */
+static void warn_of_stranded(const struct cluster *c, const struct network *net,
+			     const Hv__NetworkAdd *add, struct command_plan *plan)
+{
+	struct told stranded = {0};
+
+	for (size_t i = 0; add->n_hosts && i < cluster_vm_count(c); i++) {
+		const struct vm *vm = cluster_vm_at(c, i);
+		const struct vm_nics *nics = firewall_nics_of(c, vm);
+		bool uses = false;
+
+		for (size_t k = 0; k < nics->count; k++)
+			uses |= strcmp(nics->at[k].bridge, net->bridge) == 0;
+		if (uses && vm->node &&
+		    !texts_have(add->hosts, add->n_hosts, cluster_node(c, vm->node)->name))
+			note(&stranded, vm);
+	}
+	warn(plan, &stranded,
+	     net->subnets.dhcp ? "these VMs run on hosts that are left out, and GET NO DHCP LEASES "
+				 "AND NO NAMES until you migrate them"
+			       : "these VMs run on hosts that are left out, and stay there until "
+				 "you migrate them");
+}
+
 enum hv_rc prepare_network_add(const struct cluster *c, const Hv__NetworkAdd *add,
 			       struct command_plan *plan)
 {
@@ -157,6 +181,8 @@ enum hv_rc prepare_network_add(const struct cluster *c, const Hv__NetworkAdd *ad
 	_cleanup_free_ char *fault = NULL;
 	enum hv_rc rc;
 
+	if (old && !add->only_subnets)
+		warn_of_stranded(c, old, add, plan);
 	if (!add->subnets)
 		return HV_OK;
 	if (!gate_open(c, GATE_SUBNETS))

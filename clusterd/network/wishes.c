@@ -152,7 +152,8 @@ static enum hv_rc choose_next(const struct wish *x)
 	address_choose_next(&x->search, x->choice, x->w->wishes);
 	if (x->choice->n_choices)
 		return HV_OK;
-	if (x->w->returns) {
+	/* Without its address an owner's guest could pass for any machine that the cluster does not know. */
+	if (x->w->returns && !is_bound(x->w, net)) {
 		command_plan_warn(x->w->plan, hv_xasprintf("VM %s gets no address on network %s, "
 							   "whose range is full",
 							   x->w->name, net->name));

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "clusterd/requests/command.h"
 #include "clusterd/requests/control_priv.h"
+#include "clusterd/requests/task_prepare.h"
 #include "proto/ipc.h"
 #include "proto/message.h"
 #include "resource/controller/calendar.h"
@@ -218,6 +219,7 @@ bool control_propose(struct control *ctl, uint64_t client, const struct view *v,
 
 	if (!control_prepare(ctl, client, v, cmd, &plan))
 		return false;
+	task_drop_reverted_definition(cmd);
 	ev.body_case = HV__EVENT__BODY_COMMAND;
 	ev.command = cmd;
 	ev.proposer = v->self;

@@ -28,5 +28,7 @@ TASK_PREPARE_LIST(X)
 
 /* Calls the kind's function, and refuses claims of another VM's disks. See also task_host.h. */
 enum hv_rc task_prepare(const struct cluster *c, Hv__VmTask *task, struct command_plan *plan);
+/* For any prepared command, before it is proposed: only a trial needs a revert's definition. */
+void task_drop_reverted_definition(Hv__Command *cmd);
 
 #endif

@@ -87,12 +87,27 @@ static enum hv_rc prepare_revert(const struct cluster *c, const struct vm *vm, H
 	rc = check_reverted(c, vm, d->needs, plan);
 	if (rc == HV_OK && *d->needs->xml)
 		rc = prepare_addresses_of_revert(c, vm, task, d->needs->xml, plan);
-	message_set(&d->needs->xml, "");
-	if (!gate_open(c, GATE_REVERT_NEEDS))
-		hv__revert_needs__free_unpacked(steal_ptr(d->needs), NULL);
+	if (gate_open(c, GATE_REVERT_NEEDS))
+		return rc;
+	hv__revert_needs__free_unpacked(steal_ptr(d->needs), NULL);
 	free(task->data.data);
 	task->data = message_pack(&d->base);
 	return rc;
+}
+
+void task_drop_reverted_definition(Hv__Command *cmd)
+{
+	Hv__VmTask *task = cmd->body_case == HV__COMMAND__BODY_VM_TASK ? cmd->vm_task : NULL;
+	_cleanup_message_ Hv__SnapshotTask *d =
+	    task && strcmp(task->kind, "snapshot") == 0
+		? message_unpack(&hv__snapshot_task__descriptor, task->data)
+		: NULL;
+
+	if (!d || !d->needs)
+		return;
+	message_set(&d->needs->xml, "");
+	free(task->data.data);
+	task->data = message_pack(&d->base);
 }
 
 /*

@@ -226,6 +226,16 @@ static Hv__StepResult *taken(struct cluster *c, struct vm *vm)
 	return with_data(&d->base);
 }
 
+static Hv__StepResult *reverted(struct cluster *c, struct vm *vm)
+{
+	_cleanup_task_data_ Hv__SnapshotTask *d = task_data(vm, &hv__snapshot_task__descriptor);
+
+	if (!d->needs || !*d->needs->xml)
+		return NULL;
+	keep_verdicts(vm, d->needs->xml);
+	return with_definition(vm, d->needs->xml);
+}
+
 /* ---- the table */
 
 /* clang-format off */
@@ -238,6 +248,7 @@ static const struct {
 	{"move-copy",        moved},
 	{"move-switch",      moved},
 	{"snapshot-inspect", inspected},
+	{"snapshot-switch",  reverted},
 	{"snapshot-take",    taken},
 };
 /* clang-format on */

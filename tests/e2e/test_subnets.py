@@ -2,6 +2,7 @@
 """Subnets, DHCP, names and routers, and the firewall's rules about them, with real packets."""
 
 import json
+import re
 import shlex
 import socket
 import threading
@@ -97,6 +98,14 @@ def test_guests_get_addresses_and_names_from_their_own_host(site):
     assert not site.ips("db")
 
 
+@pytest.mark.hosts(2)
+def test_guests_on_a_host_that_is_left_out_are_named(site):
+    site.run("network set lan --subnet 10.9.0.0/24 --dhcp on")
+    for name, host in ("web", "host1"), ("db", "host2"):
+        site.guest(name, "--net lan", host)
+    assert re.search("NO DHCP LEASES.*: db$", site.run("network set lan --hosts host1 --dry-run"), re.M)
+
+
 @pytest.mark.hosts(1)
 def test_other_names_are_forwarded_only_where_that_is_allowed(site):
     def answer():
@@ -167,6 +176,17 @@ def test_an_address_comes_back_with_its_guest(site):
     site.run("nic remove web 1", "nic set old 2 ip=10.9.0.4")
     assert "gets a new address" in site.run("vm snapshot revert web before --yes --wait")
     assert len(site.ips("web")) == 1 and site.ips("web") != site.ips("old") == ["10.9.0.4"]
+
+
+@pytest.mark.hosts(1)
+def test_what_brings_a_former_definition_back_says_what_it_opens(site):
+    site.run(f"vm create web {TINY} --stopped --net lan", "vm snapshot create web before --wait", "network add back --private",
+             "nic set web 1 network=back", "firewall add web --vm web --network back --allow tcp/80")
+    for how in "--dry-run", "--wait":
+        assert "VM web becomes OPEN" in site.run(f"vm snapshot revert web before --yes {how}")
+    site.run("vm snapshot remove web --all --yes --wait")
+    kept = re.search(r"vm add (\S+)'", site.run("vm remove web --wait"))[1]
+    assert "VM web is added OPEN" in site.run(f"vm add {kept} --dry-run")
 
 
 @pytest.mark.hosts(1)
