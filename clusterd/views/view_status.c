@@ -207,6 +207,23 @@ static char *lone_warning(const struct view *v)
 			    view_node_name(v, v->self));
 }
 
+/* The other host is not proven off, so this one is no last host (fence/lease/last_host.h). */
+static char *awaited_reboot_warning(const struct view *v)
+{
+	if (!v->current || !cluster_barrier(v->c) || v->status->n_members != 1)
+		return NULL;
+	for (size_t i = 0; i < cluster_node_count(v->c); i++) {
+		const struct node *n = cluster_node_at(v->c, i);
+
+		if (n->barrier && n->leaving != NODE_STAYS)
+			return hv_xasprintf(
+			    "until %s is back or proven off, a restart of clusterd or corosync on "
+			    "%s may get that host reset with its VMs",
+			    n->name, view_node_name(v, v->self));
+	}
+	return NULL;
+}
+
 /* The last host needs no vote, so it does not raise quorum-needs-both. */
 static char *lone_witness_warning(const struct view *v)
 {
@@ -238,6 +255,7 @@ static void add_warnings(const struct view *v, Hv__StatusResponse *s)
 			   hv_xstrdup("without a majority of the hosts nothing begins before the "
 				      "lost hosts are proven off; if their fencing fails, check "
 				      "that they are off and run 'hvcluster fence confirm HOST'"));
+	add_warning(s, awaited_reboot_warning(v));
 	add_warning(s, lone_warning(v));
 	add_warning(s, lone_witness_warning(v));
 	if (roll)
