@@ -136,9 +136,19 @@ void inventory_tell(struct cli *cli, const struct found_state *s, const struct f
 	_cleanup_free_ char *words = state_words(s), *command = state_command(s);
 	_cleanup_free_ char *name = format_clean(s->present ? s->present : s->name, false);
 
-	cli_notice(cli, NOTICE_NEWER_STATE, "a newer state of VM %s %s: %s; get it with: %s", name,
-		   taken && state_order(s, taken) == STATE_UNKNOWN ? "may exist" : "exists", words,
-		   command);
+	/* A record does not say whether a move has copied all of those disks, or a failover only a part. */
+	if (taken && taken->kind == STATE_DISKS && s->found &&
+	    s->found->record->role == RECORD_ROLE(SUPERSEDED))
+		cli_notice(
+		    cli, NOTICE_NEWER_STATE,
+		    "VM %s also has %s. They lack all that it has written since, and are of use "
+		    "only if it left them by a failover or a restore; to go back to them: %s",
+		    name, words, command);
+	else
+		cli_notice(cli, NOTICE_NEWER_STATE,
+			   "a newer state of VM %s %s: %s; get it with: %s", name,
+			   taken && state_order(s, taken) == STATE_UNKNOWN ? "may exist" : "exists",
+			   words, command);
 }
 
 size_t inventory_tell_newer(struct cli *cli, const struct inventory_vm *vm,
