@@ -58,6 +58,10 @@ enum hv_rc prepare_rename(const struct cluster *c, Hv__VmTask *task, struct comm
 		    hv_xstrdup("it stays a test failover, which has no network, and which jobs do "
 			       "not back up. 'replica test --end' no longer deletes it; 'hvcluster "
 			       "vm clone' makes an ordinary VM of it");
+	else if (vm_replica(vm) && vm->replica->ca && role_sends(vm->replica->role))
+		plan->warning = hv_xasprintf(
+		    "its replica keeps the name %s if site %s has a VM of its own with the new one",
+		    vm->name, vm->replica->site);
 	if (plan->text)
 		plan->hint = "another name: libvirt names the VM's NVRAM file after it";
 	return plan->text ? HV_REFUSED : HV_OK;

@@ -374,6 +374,21 @@ Test(replica, a_new_name_follows, .init = with_web1)
 	assert_role(west, "shop", COPY);
 }
 
+Test(replica, two_vms_exchange_their_names, .init = with_web1)
+{
+	_cleanup_message_ Hv__SiteWord *word = NULL;
+	char *name;
+
+	replicated("web2");
+	word = site_word(east->c, "west", "");
+	name = word->vms[0]->name;
+	word->vms[0]->name = word->vms[1]->name;
+	word->vms[1]->name = name;
+	propose_news(west, site_news(west->c, "east", west->index, word, NULL));
+	cr_assert_str_eq(vm(west, "web1")->uuid, vm(east, "web2")->uuid);
+	cr_assert_str_eq(vm(west, "web2")->uuid, vm(east, "web1")->uuid);
+}
+
 Test(replica, a_long_word_comes_in_pages_and_its_news_in_several_events, .init = with_sites)
 {
 	_cleanup_message_ Hv__SiteWord *first = NULL, *second = NULL;

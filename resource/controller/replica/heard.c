@@ -185,7 +185,41 @@ static void follow_attributes(struct cluster *c, struct vm *vm, const Hv__Replic
 	vm_free(standard);
 }
 
-/* A name that is taken here stays as it is. The keeper writes the name into the definition. */
+/* Names are unique at the other site, so a replica from there that has the name has an outdated one. */
+static bool yields_name(const struct cluster *c, const struct vm *holder, const struct vm *vm)
+{
+	const struct vm_replica *r = holder->replica;
+
+	return gate_open(c, GATE_NAMES_FOLLOW) && r && r->role == ROLE(COPY) && !r->absent &&
+	       !r->removed && r->ca && strcmp(r->ca, vm->replica->ca) == 0 && !holder->node;
+}
+
+/* The holder has the former name until its own word is heard again. No two VMs share one meanwhile. */
+static void exchange_names(struct cluster *c, struct vm *vm, struct vm *holder)
+{
+	_cleanup_free_ char *former = hv_xstrdup(vm->name), *wanted = hv_xstrdup(holder->name);
+
+	journal(c, SEV_NOTICE, "vm", former, wanted, "renamed", "as at the other site");
+	vm_set_name(c, vm, vm->uuid);
+	vm_set_name(c, holder, former);
+	vm_set_name(c, vm, wanted);
+	holder->replica->heard = 0;
+}
+
+/* A name that a VM of this site has stays as it is. The keeper writes the name into the definition. */
+static void follow_name(struct cluster *c, struct vm *vm, const char *name)
+{
+	struct vm *holder = vm_find_name(c, name);
+
+	if (vm->node || holder == vm || (holder && !yields_name(c, holder, vm)))
+		return;
+	journal(c, SEV_NOTICE, "vm", name, vm->name, "renamed", "as at the other site");
+	if (holder)
+		exchange_names(c, vm, holder);
+	else
+		vm_set_name(c, vm, name);
+}
+
 static void follow_source(struct cluster *c, struct vm *vm, const Hv__ReplicaWord *word)
 {
 	struct vm_replica *r = vm->replica;
@@ -200,10 +234,7 @@ static void follow_source(struct cluster *c, struct vm *vm, const Hv__ReplicaWor
 	text_set_optional(&r->copied_disks, NULL);
 	follow_attributes(c, vm, word);
 	firewall_follow(c, vm, word);
-	if (vm->node || vm_find_name(c, word->name))
-		return;
-	journal(c, SEV_NOTICE, "vm", word->name, vm->name, "renamed", "as at the other site");
-	vm_set_name(c, vm, word->name);
+	follow_name(c, vm, word->name);
 }
 
 static void hear_nothing(struct cluster *c, struct vm *vm, const char *problem)
