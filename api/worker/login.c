@@ -10,6 +10,7 @@
 #include <jansson.h>
 
 #define ASK_MS 10000
+#define COMMAND_MS 20000 /* clusterd waits 15 s for a commit, as during a failover */
 #define SEED_VALID_S 900
 #define PLACES_FILE API_FOLDER "/login.lock"
 
@@ -39,15 +40,23 @@ static Hv__ControlResponse *ask(struct call *call, Hv__ControlRequest *request)
 {
 	_cleanup_(client_done) struct client client = {0};
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	const bool changes = request->body_case == HV__CONTROL_REQUEST__BODY_COMMAND;
+	enum client_result result;
 	bool answered;
 
 	client_use_token(NULL);
 	request->version = HV_IPC_VERSION;
-	answered = client_ask(&client, call->service, request, ASK_MS, &r) == CLIENT_ANSWERED;
+	result = client_ask(&client, call->service, request, changes ? COMMAND_MS : ASK_MS, &r);
+	answered = result == CLIENT_ANSWERED;
 	if (answered && r->rc == HV_OK)
 		return steal_ptr(r);
 	if (answered && r->body_case == HV__CONTROL_RESPONSE__BODY_COMMAND)
 		call_refuse(call, 0, (enum hv_rc)r->rc, r->hint, "%s", r->text);
+	else if (changes && (answered ? r->rc == HV_UNCERTAIN : result >= CLIENT_LOST))
+		call_refuse(
+		    call, 0, HV_UNCERTAIN,
+		    "log in again; if you have set up a second factor, with its code",
+		    "the cluster has not answered in time, and the change may still take effect");
 	else
 		call_refuse(call, 0, HV_NO_QUORUM, "another host, or later",
 			    "this host is not part of the active cluster");
