@@ -220,18 +220,21 @@ static void add_replicas(struct cli *cli, struct inventory *inv, const Hv__VmLis
 		const Hv__ReplicaInfo *copy = r->replica_list->vms[i];
 		const json_t *at = json_object_get(places, copy->name);
 		const Hv__VmInfo *vm = at ? vms->vms[json_integer_value(at)] : NULL;
+		/* A replica that is kept here and is up to date has a VM that works at the other site. */
+		const bool is_fed =
+		    strcmp(copy->role, "copy") == 0 && strcmp(copy->state, "ok") == 0;
 
 		if (vm && copy->whole)
-			inventory_add(inv,
-				      (struct found_state){
-					  .kind = STATE_COPY,
-					  .uuid = vm->uuid,
-					  .name = vm->name,
-					  .cluster_id = "",
-					  .cluster = "",
-					  .wall_ms = copy->point_wall_ms,
-					  .place = *copy->copy_host ? copy->copy_host : copy->site,
-					  .is_in_use = strcmp(vm->state, "running") == 0});
+			inventory_add(
+			    inv, (struct found_state){
+				     .kind = STATE_COPY,
+				     .uuid = vm->uuid,
+				     .name = vm->name,
+				     .cluster_id = "",
+				     .cluster = "",
+				     .wall_ms = copy->point_wall_ms,
+				     .place = *copy->copy_host ? copy->copy_host : copy->site,
+				     .is_in_use = is_fed || strcmp(vm->state, "running") == 0});
 	}
 }
 

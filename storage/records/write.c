@@ -164,9 +164,11 @@ static enum record_outcome retire(const struct record_verbs *verbs, const Hv__Re
 
 /* ---- the folders of a copy on a host, and of old disks */
 
+/* The layers below a disk lie beside it (hypervisor/vm_replica/host_layers.c). */
 static int is_disk(const struct dirent *e)
 {
-	return *e->d_name != '.' && text_ends(e->d_name, ".qcow2");
+	return *e->d_name != '.' && !text_starts(e->d_name, "snapshot-") &&
+	       text_ends(e->d_name, ".qcow2");
 }
 
 static void list_disks(const char *folder, Hv__VmRecord *r)
