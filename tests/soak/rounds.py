@@ -101,6 +101,7 @@ class Rounds:
         self.look(page)
         if self.number % CUT_EVERY == 0:
             self.cut_power()
+            self.note_errors(page, "status of 503")  # a host answers so while the members change
         yield
 
     def move(self) -> None:
@@ -150,12 +151,16 @@ class Rounds:
         for route, text in (route, text), ("/", PAGES["/"]):
             page.go(route)
             page.wait_text(text)
-        for error in page.errors():
-            self.failed(f"the page {route}", str(error))
+        self.note_errors(page)
         bites = self.lab.run("bites", check=False).splitlines()
         for bite in bites[self.bites:]:
             self.failed("a watchdog has reset a host", bite)
         self.bites = len(bites)
+
+    def note_errors(self, page: Browser, excused: str | None = None) -> None:
+        for error in page.errors():
+            if not excused or excused not in error:
+                self.failed("the page", error)
 
     def cut_power(self) -> None:
         self.cuts += 1
