@@ -2,6 +2,7 @@
 #include "cli/apply/own_access.h"
 
 #include "base/text.h"
+#include "cli/access/own_login.h"
 #include "cli/apply/kind.h"
 #include "cli/parse/values.h"
 #include "resource/state/login.h"
@@ -37,15 +38,6 @@ static enum turn turn_of_grantee(const Hv__AccessTokenInfo *self, const char *gr
 	return who.source == SOURCE_LDAP ? OF_ALIAS : OF_OTHERS;
 }
 
-/* Each role that the setting can name covers an administrator. */
-static bool ends_login(const Hv__AccessTokenInfo *self, const struct step *setting)
-{
-	const char *value = text_after(text_in(setting->words, 0), FACTOR_SETTING "=");
-
-	return *self->user && strcmp(self->source, login_source_name(SOURCE_PROVIDER)) != 0 &&
-	       !self->second_factor && role_named(value) != NO_ROLE;
-}
-
 static size_t count_demotions(const struct plan *plan)
 {
 	size_t count = 0;
@@ -76,7 +68,9 @@ enum hv_rc own_access_goes_last(struct plan *plan)
 		own = step->rank == OF_CALLER ? step : own;
 		setting = step->rank == OF_FACTOR ? step : setting;
 	}
-	if (!own || !setting || !ends_login(r->access_self, setting))
+	if (!own || !setting ||
+	    !own_login_would_end(plan->cli,
+				 text_after(text_in(setting->words, 0), FACTOR_SETTING "=")))
 		return rc;
 	plan->kind = own->kind;
 	plan->name = own->name;

@@ -14,7 +14,7 @@ enum hv_rc restore_send_step(struct cli *cli, const struct restore_step *step, b
 /* Would the further steps fail as this one has? */
 bool restore_was_interrupted(enum hv_rc rc);
 struct json_t *restore_steps_json(const struct restore_plan *plan);
-/* Could the step end the caller's own login? Such a one is sent after all others. */
+/* Could the step end the caller's own login? `config restore` sends such a one after all others. */
 bool restore_may_end_login(const struct cli *cli, const struct restore_step *step);
 
 #endif

@@ -3,6 +3,7 @@
 #include "cli/dry_run.h"
 #include "cli/recover/plan.h"
 
+#include "cli/access/own_login.h"
 #include "cli/backups/restore.h"
 #include "cli/confirm.h"
 #include "cli/output/document.h"
@@ -195,6 +196,16 @@ static enum hv_rc report(const struct recovery *r)
 	return failed ? HV_FAILED : names.len ? HV_HELD : HV_OK;
 }
 
+/* The setting cannot wait for the restores: the users are back meanwhile, and the command may end early. */
+static bool ends_own_login(const struct recovery *r)
+{
+	for (const struct restore_step *s = r->config.steps;
+	     s < r->config.steps + r->config.n_steps; s++)
+		if (restore_may_end_login(r->cli, s))
+			return own_login_would_end(r->cli, s->command->setting_set->value);
+	return false;
+}
+
 static enum hv_rc plan_and_run(struct recovery *r, bool acts)
 {
 	struct cli *cli = r->cli;
@@ -215,11 +226,12 @@ static enum hv_rc plan_and_run(struct recovery *r, bool acts)
 		recovery_show(r);
 	recovery_tell_newer(r);
 	recovery_tell_unmounted(r);
-	for (size_t i = 0; i < r->config.n_steps; i++)
-		if (restore_may_end_login(cli, &r->config.steps[i]))
-			cli_notice(cli, NOTICE_RESTORE_WARNING,
-				   "the last step requires second factors again, and ends your "
-				   "login if you have none; a recovery that fails leaves it out");
+	if (has_word(cli) && ends_own_login(r))
+		return cli_fail(
+		    cli, HV_REFUSED,
+		    "set up a second factor first, or use an access token, or run it on a host",
+		    "the recovery requires second factors again before it restores the VMs, which "
+		    "would end your login; nothing was changed");
 	if (r->searches_later)
 		cli_notice(
 		    cli, NOTICE_RESTORE_PLAN,

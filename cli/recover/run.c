@@ -46,16 +46,14 @@ enum hv_rc recovery_await_earlier(struct cli *cli)
 
 /* ---- the configuration */
 
-enum phase { MOUNTS, BEFORE_VMS, AFTER_VMS, AT_END };
+enum phase { MOUNTS, BEFORE_VMS, AFTER_VMS };
 
 /* On fewer hosts the setting `survive` would refuse starts that the plan has promised. */
-static bool is_due(const struct cli *cli, const struct restore_step *step, enum phase phase)
+static bool is_due(const struct restore_step *step, enum phase phase)
 {
 	const Hv__Command *cmd = step->command;
 	bool is_last = admission_is_setting(cmd);
 
-	if (phase == AT_END || restore_may_end_login(cli, step))
-		return phase == AT_END && restore_may_end_login(cli, step);
 	return phase == MOUNTS ? IS_COMMAND(cmd, STORAGE_ADD) : is_last == (phase == AFTER_VMS);
 }
 
@@ -65,7 +63,7 @@ static enum hv_rc send_steps(struct recovery *r, enum phase phase)
 		struct restore_step *step = &r->config.steps[i];
 		enum hv_rc rc;
 
-		if (step->action != RESTORE_ADD || !is_due(r->cli, step, phase))
+		if (step->action != RESTORE_ADD || !is_due(step, phase))
 			continue;
 		rc = restore_send_step(r->cli, step, &(bool){false});
 		if (restore_was_interrupted(rc))
@@ -259,7 +257,5 @@ enum hv_rc recovery_run(struct recovery *r)
 			   "all backup jobs rest until the recovery has ended: repeat the command, "
 			   "or give it up with " QUOTED_CMD("hvcluster op cancel %llu"),
 			   (unsigned long long)m.op);
-	if (rc == HV_OK)
-		rc = send_steps(r, AFTER_VMS);
-	return rc == HV_OK ? send_steps(r, AT_END) : rc;
+	return rc == HV_OK ? send_steps(r, AFTER_VMS) : rc;
 }

@@ -11,6 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from api import Api
+from backups import add_tiny
 from browser import Browser
 from cockpit_steps import choose, press, submit
 from directory_server import BASE, PASSWORD, READER, READER_PASSWORD, Directory
@@ -248,6 +249,31 @@ def test_a_restore_requires_the_second_factor_last(lab, cluster, tmp_path):
         laptop.run(*words)
         assert api.client(token).get("/v1/vms").status == 401
     assert {project["name"] for project in cluster.json("project", "list")["projects"]} == {"saved", "applied"}
+
+
+@pytest.mark.hosts(1)
+def test_a_recovery_requires_the_second_factor_before_its_restores(lab, cluster, tmp_path):
+    add_tiny(cluster, "web", 8, 4)
+    (lab.shared / "pw").write_text("correct horse\n")
+    for line in ("storage add vms /srv/vms", "settings set second_factor=operator",
+                 "backups target add nas /srv/vms/nas --password-file /srv/vms/pw", "backups job add n --all --schedule yearly",
+                 "backups job run n --wait"):
+        cluster.run(*line.split())
+    wait_until(lambda: cluster.json("backups", "configurations").get("points"), PATIENCE, "the configuration is stored", step=1)
+    subprocess.run(["cp", "-a", *(lab.shared / name for name in ("nas", "guest", "pw")), tmp_path], check=True)
+    lab.down()
+    lab.up(1)
+    subprocess.run(["cp", "-a", tmp_path / "nas", tmp_path / "guest", lab.shared], check=True)
+    api = Api(cluster)
+    laptop = Laptop(api, tmp_path)
+    recover = "recover", "/srv/vms/nas", "--password-file", str(tmp_path / "pw"), "--off", lab.name, "--yes"
+    password = cluster.json("access", "user", "add", "rescue", "--role=administrator")["password"]
+    laptop.log_in(cookies_of(send(api, "rescue", password))["__Host-hvcluster"])
+    assert "would end your login" in laptop.run(*recover, status=4).stderr and not cluster.vms()
+    laptop.log_in(cluster.json("access", "token", "add", "laptop", "--role=administrator")["token"])
+    laptop.run(*recover)
+    events = cluster.run("events").stdout
+    assert events.index("second_factor") < events.index("restore")
 
 
 @pytest.mark.hosts(1)
