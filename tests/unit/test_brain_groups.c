@@ -228,6 +228,23 @@ Test(brain_groups, who_follows_starts_after_moves_along_and_stops_before)
 	world_free(w);
 }
 
+Test(brain_groups, a_follower_leaves_a_host_that_goes_down_live_whichever_comes_first)
+{
+	for (size_t i = 0; i < 2; i++) {
+		struct world *w = count_world(3);
+
+		running_vm(w, "app", 2);
+		running_vm(w, "db", 2);
+		rule_add(w, "f", FOLLOW, i ? "db app" : "app db", "", true);
+		node_shutdown(w, "host2", true);
+		assert_vm(w, i ? "db" : "app", VM_RUNNING, 2);
+		all_succeed(w);
+		cr_assert(vm(w, "app")->node != 2 && vm(w, "app")->node == vm(w, "db")->node);
+		cr_assert(!journal_has(w, i ? "vm db" : "vm app", "running", "stopping"));
+		world_free(w);
+	}
+}
+
 /* It cannot shut itself down, and does not run. */
 Test(brain_groups, a_paused_follower_is_not_waited_for)
 {

@@ -10,6 +10,7 @@
 #include "resource/controller/vm/obstacle.h"
 #include "resource/controller/replica/last_round.h"
 #include "resource/controller/vm/vm_machine.h"
+#include "resource/placement/rule.h"
 #include "resource/state/failover.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
@@ -263,6 +264,17 @@ static enum drain_item shut_down(struct cluster *c, struct node *n, struct vm *v
 	return ITEM_MOVING;
 }
 
+/* A follower has no other host while its leader is still here. */
+static bool leader_goes_first(const struct cluster *c, const struct node *n, const struct vm *vm)
+{
+	const struct vm *leader = rules_leader(vm);
+	_cleanup_free_ char *why = NULL;
+
+	return gate_open(c, GATE_MIGRATE_AHEAD) && leader && leader->node == n->id &&
+	       leader->managed &&
+	       (drain_item(c, n, leader, &why) != ITEM_STUCK || leader_goes_first(c, n, leader));
+}
+
 /* One VM of a host that is to go down. *ret_why (STUCK only): caller frees. */
 static enum drain_item leave_one(struct cluster *c, struct node *n, struct vm *vm, char **ret_why)
 {
@@ -276,6 +288,8 @@ static enum drain_item leave_one(struct cluster *c, struct node *n, struct vm *v
 	item = drain_item(c, n, vm, ret_why);
 	if (item == ITEM_READY && migration_slot_is_free(c, n))
 		drain_one(c, n, vm, n->leaving_op, why);
+	if (item == ITEM_STUCK && leader_goes_first(c, n, vm))
+		return ITEM_MOVING;
 	/* It cannot go: shut down in order is better than losing power. */
 	return item == ITEM_STUCK ? shut_down(c, n, vm, ret_why) : item;
 }
