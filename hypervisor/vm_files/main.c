@@ -157,6 +157,7 @@ static int print_survey(void)
 
 	snapshot_survey(survey);
 	snapshot_check_room(survey);
+	snapshot_check_sizes(survey);
 	snapshot_check_locks(survey);
 	message_set(&survey->xml, "");
 	return print_message(&survey->base);

@@ -13,6 +13,8 @@
 void snapshot_survey(Hv__SnapshotSurvey *survey);
 /* Fails if a storage would fill up during the survey's cleanup. Needs the filled-in survey. */
 void snapshot_check_room(const Hv__SnapshotSurvey *survey);
+/* Fails if a merge would change a disk's size. Only after snapshot_check_room(), which checks the indexes. */
+void snapshot_check_sizes(const Hv__SnapshotSurvey *survey);
 /* Fails if another process has locked the base of a merge. Needs a cleanup that the above has passed. */
 void snapshot_check_locks(const Hv__SnapshotSurvey *survey);
 

@@ -137,6 +137,18 @@ def test_disks_that_are_left_out_or_detached(cluster):
     assert f"cannot start until this is mended: file {folder}/later.qcow2" in site.run("vm snapshot-revert db reads")
 
 
+@pytest.mark.hosts(1)
+def test_an_overlay_that_has_shrunk_is_not_merged(cluster):
+    site = Site(cluster)
+    site.create()
+    site.write(9, where="0 16M")
+    site.run("vm snapshot-create db large")
+    site.sh(f"qemu-img resize --shrink {site.top()} 2M")     # as a replica's does
+    site.refused("has shrunk to 2 MiB", "vm snapshot remove db large --yes")
+    site.run("disk resize db vda 16M", "vm snapshot remove db large --yes")
+    site.sh(f"qemu-io -r -c 'read -P 9 0 2M' -c 'read -P 0 2M 14M' {site.top()}")
+
+
 def test_a_vm_that_is_added_again_does_not_start_below_its_latest_data(cluster):
     site = Site(cluster)
     folder = site.create()
