@@ -208,6 +208,7 @@
 	X(ARM_AT_BARRIER, 20, "arming without a majority of the hosts")                            \
 	X(FORCED_DOUBT, 20, "the search for overlays after a forced quorum")                       \
 	X(NAMES_FOLLOW, 20, "replicas follow their VMs when these exchange their names")           \
+	X(FOLLOWER_WAITS, 20, "a follower waits for its leader when their host goes down")         \
 	X(PROOF_KIND, 20, "a proof records that its host runs on")                                 \
 	X(DISK_WITNESS, 19, "the disk witness")                                                    \
 	X(BAD_LINK, 19, "VMs leave a host that loses packets")                                     \

@@ -270,7 +270,7 @@ static bool leader_goes_first(const struct cluster *c, const struct node *n, con
 	const struct vm *leader = rules_leader(vm);
 	_cleanup_free_ char *why = NULL;
 
-	return gate_open(c, GATE_MIGRATE_AHEAD) && leader && leader->node == n->id &&
+	return gate_open(c, GATE_FOLLOWER_WAITS) && leader && leader->node == n->id &&
 	       leader->managed &&
 	       (drain_item(c, n, leader, &why) != ITEM_STUCK || leader_goes_first(c, n, leader));
 }
