@@ -383,13 +383,25 @@ static char *may_lack_room(const struct cluster *c, const struct vm *vm)
 		   : NULL;
 }
 
+static char *lacks_keeper(const struct cluster *c, const struct vm *vm)
+{
+	const struct vm_replica *r = vm->replica;
+
+	if (r->role != ROLE(COPY) || r->closed ||
+	    (r->keeper && node_is_member(cluster_node(c, r->keeper))))
+		return NULL;
+	return hv_xasprintf(
+	    "the failover of VM %s WAITS until a host with the replica's storages is in service",
+	    vm->name);
+}
+
 enum hv_rc prepare_replica_switch(const struct cluster *c, const Hv__ReplicaSwitch *cmd,
 				  struct command_plan *plan)
 {
 	const struct peer_site *s = cluster_peer_site(c, cmd->site);
 	const struct set *vms = &cluster_peer_sites(c)->vms;
 	bool planned = cmd->how == HV__REPLICA_SWITCH__HOW__PLANNED;
-	char *devices = NULL, *room = NULL;
+	char *devices = NULL, *room = NULL, *waits = NULL;
 	size_t starting = 0;
 
 	if (cmd->how == HV__REPLICA_SWITCH__HOW__DISCARD)
@@ -408,7 +420,10 @@ enum hv_rc prepare_replica_switch(const struct cluster *c, const Hv__ReplicaSwit
 		if (planned && !cmd->stay_stopped && vm->intent == INTENT_STARTED && starting++ &&
 		    !room)
 			room = may_lack_room(c, vm);
+		if (!planned && !waits)
+			waits = lacks_keeper(c, vm);
 	}
+	command_plan_warn(plan, waits);
 	command_plan_warn(plan, room);
 	command_plan_warn(plan, devices);
 	return HV_OK;

@@ -38,7 +38,7 @@ static uint32_t count_runs(const struct cluster *c, const char *target)
 
 		count += fill && strcmp(fill->source->target, target) == 0;
 	}
-	return count;
+	return count ? count : backup_restorer(c, target, NULL) != NULL;
 }
 
 static void add_uses(const struct cluster *c, Hv__ProxyResponse *to)

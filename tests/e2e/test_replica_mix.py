@@ -188,6 +188,25 @@ def test_a_failover_of_the_site_starts_the_vms_in_the_order_of_their_rules(sites
     assert steps[2]["wall_ms"] - steps[1]["wall_ms"] >= 2900
 
 
+def test_a_site_is_lost_between_a_rename_and_the_next_sync(sites):
+    east, west = sites.east, sites.west
+    sites.pair()
+    east.add_tiny("web")
+    east.run("replica", "add", "web", "west", "--interval", "10s", "--wait")
+    east.run("vm", "stop", "web", "--force", "--wait")
+    east.run("replica", "pause", "web")
+    assert "if site west has a VM of its own" in east.run("vm", "rename", "web", "shop", "--yes", "--wait").stderr
+    east.run("vm", "start", "shop", "--wait")
+    wait_until(lambda: west.replicas().get("shop", {}).get("started"), PATIENCE, "the name has followed")
+    east.power_off()
+    west.run("replica", "failover", "shop", "--yes", "--wait")
+    assert "shop" in west.lab.guests()
+
+    sites.cut()
+    east.power_on()
+    assert "VM shop starts" in east.run("replica", "set", "shop", "--after-outage", "start", "--dry-run").stdout
+
+
 def test_a_full_storage_and_a_quota_leave_the_copy_whole(sites):
     east, west = sites.east, sites.west
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Pairing, offers, duties and copies. test_brain_replica_switch.c has the failovers. */
 #include "tests/unit/replica_world.h"
+#include "clusterd/requests/command.h"
 
 #include <stdio.h>
 
@@ -387,6 +388,28 @@ Test(replica, two_vms_exchange_their_names, .init = with_web1)
 	propose_news(west, site_news(west->c, "east", west->index, word, NULL));
 	cr_assert_str_eq(vm(west, "web1")->uuid, vm(east, "web2")->uuid);
 	cr_assert_str_eq(vm(west, "web2")->uuid, vm(east, "web1")->uuid);
+}
+
+Test(replica, a_failover_without_a_keeper_is_said_to_wait, .init = with_web1)
+{
+	Hv__ReplicaSwitch failover = HV__REPLICA_SWITCH__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	failover.how = HOW(UNPLANNED);
+	failover.vms = (char *[]){"web1"};
+	failover.n_vms = 1;
+	cmd.body_case = HV__COMMAND__BODY_REPLICA_SWITCH;
+	cmd.replica_switch = &failover;
+	for (int is_kept = 1; is_kept >= 0; is_kept--) {
+		_cleanup_(command_plan_done) struct command_plan plan = {0};
+		struct vm_replica *r = vm(west, "web1")->replica;
+		const hv_node_id keeper = r->keeper;
+
+		r->keeper = is_kept ? keeper : 0;
+		cr_assert_eq(command_prepare(west->c, &cmd, &plan), HV_OK);
+		r->keeper = keeper;
+		cr_assert_eq(!plan.warning || !strstr(plan.warning, "WAITS"), is_kept);
+	}
 }
 
 Test(replica, a_long_word_comes_in_pages_and_its_news_in_several_events, .init = with_sites)
