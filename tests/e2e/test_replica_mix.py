@@ -203,7 +203,9 @@ def test_a_site_is_lost_between_a_rename_and_the_next_sync(sites):
     assert "shop" in west.lab.guests()
 
     sites.cut()
-    east.power_on()
+    east.lab.on("host1")
+    east.lab.run("wait-ready", PATIENCE)
+    east.wait_replica("shop", state="waiting")
     assert "VM shop starts" in east.run("replica", "set", "shop", "--after-outage", "start", "--dry-run").stdout
 
 
