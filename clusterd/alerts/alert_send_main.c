@@ -4,6 +4,7 @@
  * input (alert_call.c). A failure is exit status 1 and one line, which viewers can read. A line with
  * exit status 0 names the recipients that were refused while others got the mail.
  */
+#include "base/clock.h"
 #include "base/curl_proxy.h"
 #include "base/curl_trust.h"
 #include "base/file.h"
@@ -193,7 +194,7 @@ static bool is_fresh_test(const json_t *alert)
 
 	return strcmp(alert_text(alert, "kind"), "test") == 0 &&
 	       (!strptime(alert_text(alert, "time"), "%Y-%m-%dT%H:%M:%SZ", &made) ||
-		time(NULL) - timegm(&made) < STRICT_TEST_S);
+		(time_t)(wall_ms() / 1000) - timegm(&made) < STRICT_TEST_S);
 }
 
 static bool send_mail(struct job *j)
