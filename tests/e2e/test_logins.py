@@ -219,7 +219,8 @@ def test_a_required_second_factor_needs_a_setup_code(lab, cluster):
         ("local:anna", True), ("local:ben", False)]
     for reset in ("factor", "reset", "local:anna"), ("user", "set", "anna", "--no-second-factor"):
         assert re.search("needs a setup code .* ends 2 logins", cluster.run("access", *reset, "--dry-run").stderr)
-    wait_until(lambda: re.search("local:anna@host1 +access user set +done", cluster.run("op", "history").stdout), PATIENCE, "her own change")
+    wait_until(lambda: re.search("local:anna@host1 +access user set +done", cluster.run("op", "history").stdout), PATIENCE,
+               "her own change")
     assert re.search("local:anna +yes, recovery codes: 9 +setup code", cluster.run("access", "factor", "list").stdout)
     assert "already" in cluster.run("access", "factor", "setup-code", "local:anna", check=False).stderr
     for bad in "anna", "user:anna", "ldap-group:x":
