@@ -209,6 +209,8 @@
 	X(FORCED_DOUBT, 20, "the search for overlays after a forced quorum")                       \
 	X(NAMES_FOLLOW, 20, "replicas follow their VMs when these exchange their names")           \
 	X(FOLLOWER_WAITS, 20, "a follower waits for its leader when their host goes down")         \
+	X(FROZEN_VACANT, 20, "the goodbye of a host whose VMs wait for it lifts the barrier")      \
+	X(GROWTH_WISH, 20, "a quota judges the growth of a disk before a host measures it")        \
 	X(PROOF_KIND, 20, "a proof records that its host runs on")                                 \
 	X(DISK_WITNESS, 19, "the disk witness")                                                    \
 	X(BAD_LINK, 19, "VMs leave a host that loses packets")                                     \

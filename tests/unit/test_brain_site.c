@@ -447,6 +447,49 @@ Test(site, one_of_two_hosts_reboots_without_being_fenced)
 	assert_vm(w, "db", VM_RUNNING, 2);
 }
 
+/* host1 has shut db down, said goodbye and left. */
+static void one_of_two_reboots_frozen(void)
+{
+	w = site_world(2, 1, 2);
+	set(w, "node_shutdown", "freeze");
+	node_goes(w, 1, true);
+	all_succeed(w);
+	watchdogs_closed(w);
+	goodbye(1);
+	view(w, "2", "", true);
+	cr_assert(running(w, OP_FENCE, 0)->flags & OP_F_VACANT);
+	fence_result(w, 1, HV_OK);
+	cr_assert(!cluster_barrier(w->c), "host2 decides, and is the last host");
+	assert_vm(w, "db", VM_FROZEN, 0);
+}
+
+Test(site, one_of_two_hosts_goes_on_while_frozen_vms_wait_for_the_other)
+{
+	one_of_two_reboots_frozen();
+	tick(w, 29 * 60000);
+	assert_vm(w, "db", VM_FROZEN, 0);
+	come_back("1", "12");
+	assert_vm(w, "db", VM_STARTING, 1);
+}
+
+Test(site, frozen_vms_do_not_wait_for_the_other_of_two_hosts_for_ever)
+{
+	one_of_two_reboots_frozen();
+	tick(w, 31 * 60000);
+	assert_vm(w, "db", VM_STARTING, 2);
+}
+
+Test(site, frozen_vms_wait_for_a_proof_if_their_host_left_without_goodbye)
+{
+	w = site_world(2, 1, 2);
+	set(w, "node_shutdown", "freeze");
+	node_goes(w, 1, true);
+	all_succeed(w);
+	view(w, "2", "", true);
+	cr_assert(cluster_barrier(w->c));
+	cr_assert_eq(node(w, 1)->state, NODE_LOST);
+}
+
 Test(site, behind_a_barrier_watchdogs_stay_in_force)
 {
 	w = site_world(2, 1, 1);

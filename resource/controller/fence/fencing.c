@@ -321,8 +321,11 @@ void fencing_settle(struct cluster *c, struct node *n)
 	if (!is_armed(c))
 		return;
 	time_overtakes(c, n);
-	if (n->frozen && n->state == NODE_LOST)
-		return; /* it went down as announced */
+	if (n->frozen && n->state == NODE_LOST) { /* it went down as announced */
+		if (n->barrier && list_vacant(c, n) && gate_open(c, GATE_FROZEN_VACANT))
+			prove_vacant(c, n);
+		return;
+	}
 	if (n->state != NODE_LOST || (n->deadline_us && c->now_us < n->deadline_us && !n->braked))
 		return;
 	if (n->deadline_us && !n->braked) {

@@ -78,7 +78,9 @@ void node_proven_off(struct cluster *c, struct node *n, struct why why, const ch
 	bool barrier = cluster_barrier(c);
 
 	hv_assert(!node_is_member(n));
-	node_shutdown_thaw(c, n, false);
+	/* A goodbye is no news to the VMs that wait for the host. */
+	if (why.code != REASON_VACANT || !gate_open(c, GATE_FROZEN_VACANT))
+		node_shutdown_thaw(c, n, false);
 	n->barrier = n->fence_wanted = n->fence_forced = false;
 	fencing_begin_anew(n);
 	unfence_due(c, n);
