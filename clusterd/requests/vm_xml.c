@@ -20,12 +20,33 @@ static enum hv_rc join(const struct vm *vm, const char *changes, size_t changes_
 	return HV_OK;
 }
 
+/* A replica takes its VM's new name at once, and its definition only with the next sync, if one comes. */
+static void give_name(const char *name, char **xml, size_t *len)
+{
+	_cleanup_free_ char *element = hv_xasprintf("<name>%s</name>", name), *why = NULL;
+	struct domain_info info;
+	char *renamed = NULL;
+	size_t renamed_len;
+
+	if (strstr(*xml, element) || domain_xml_parse(*xml, *len, &info, NULL) != HV_OK ||
+	    strcmp(info.name, name) == 0 ||
+	    domain_xml_set_name(*xml, *len, name, &renamed, &renamed_len, &why) != HV_OK)
+		return;
+	free(*xml);
+	*xml = renamed;
+	*len = renamed_len;
+}
+
 bool vm_xml(const struct vm *vm, char **ret, size_t *ret_len, char **ret_why)
 {
 	const struct content *changes = vm->changes;
 
-	return join(vm, changes ? (const char *)changes->data : NULL, changes ? changes->len : 0,
-		    ret, ret_len, ret_why) == HV_OK;
+	if (join(vm, changes ? (const char *)changes->data : NULL, changes ? changes->len : 0, ret,
+		 ret_len, ret_why) != HV_OK)
+		return false;
+	if (vm->name && hv_name_valid(vm->name))
+		give_name(vm->name, ret, ret_len);
+	return true;
 }
 
 struct xpath_values vm_xml_bridges(const struct vm *vm)

@@ -166,21 +166,16 @@ static void undefine_running(virConnectPtr v, struct job *j, const struct sight 
 /* The XML must be that of the job's VM: otherwise another VM's state would be reported. */
 static enum hv_rc start_xml(struct job *j, char **ret_xml, char **ret_note)
 {
-	_cleanup_free_ char *why = NULL, *renamed = NULL;
+	_cleanup_free_ char *why = NULL;
 	struct domain_info info;
 	enum hv_rc rc = domain_xml_parse(j->xml, j->xml_len, &info, &why);
-	size_t len = j->xml_len;
 
-	/* A replica takes its VM's new name at once, and its definition only with the next sync. */
-	if (rc == HV_OK && strcmp(info.name, j->name) != 0 && hv_name_valid(j->name))
-		rc = domain_xml_set_name(j->xml, j->xml_len, j->name, &renamed, &len, &why);
 	if (rc == HV_OK)
-		rc = domain_xml_prepare(renamed ? renamed : (const char *)j->xml, len,
-					host_has_kvm(), ret_xml, ret_note, &why);
+		rc =
+		    domain_xml_prepare(j->xml, j->xml_len, host_has_kvm(), ret_xml, ret_note, &why);
 	if (rc != HV_OK) {
 		job_finish(j, rc, "%s", why);
-	} else if (strcmp(info.uuid, j->uuid) != 0 ||
-		   (!renamed && strcmp(info.name, j->name) != 0)) {
+	} else if (strcmp(info.uuid, j->uuid) != 0 || strcmp(info.name, j->name) != 0) {
 		rc = HV_BAD_XML;
 		job_finish(j, rc, "the XML is of VM '%s' (%s), not of '%s' (%s)", info.name,
 			   info.uuid, j->name, j->uuid);

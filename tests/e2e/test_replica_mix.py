@@ -201,6 +201,7 @@ def test_a_site_is_lost_between_a_rename_and_the_next_sync(sites):
     east.power_off()
     west.run("replica", "failover", "shop", "--yes", "--wait")
     assert "shop" in west.lab.guests()
+    assert "<name>shop</name>" in west.run("vm", "show", "shop", "--xml").stdout
 
     sites.cut()
     east.lab.on("host1")

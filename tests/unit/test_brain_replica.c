@@ -2,6 +2,7 @@
 /* Pairing, offers, duties and copies. test_brain_replica_switch.c has the failovers. */
 #include "tests/unit/replica_world.h"
 #include "clusterd/requests/command.h"
+#include "clusterd/requests/vm_xml.h"
 
 #include <stdio.h>
 
@@ -373,6 +374,19 @@ Test(replica, a_new_name_follows, .init = with_web1)
 	message_set(&word->vms[0]->name, "shop");
 	propose_news(west, site_news(west->c, "east", west->index, word, NULL));
 	assert_role(west, "shop", COPY);
+}
+
+Test(replica_name, the_definition_has_the_new_one_before_the_next_sync)
+{
+	static const char given[] = "<domain type='kvm'><name>web1</name><memory>65536</memory>"
+				    "<os><type>hvm</type></os></domain>";
+	struct vm copy = {.name = "shop", .xml = content_new(given, strlen(given))};
+	_cleanup_free_ char *xml = NULL, *why = NULL;
+	size_t len;
+
+	cr_assert(vm_xml(&copy, &xml, &len, &why));
+	cr_expect(strstr(xml, "<name>shop</name>") && len == strlen(xml), "%s", xml);
+	content_unref(copy.xml);
 }
 
 Test(replica, two_vms_exchange_their_names, .init = with_web1)
