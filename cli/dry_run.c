@@ -201,6 +201,31 @@ static void tell_untried(struct cli *cli)
 	tell_effects(cli, NULL);
 }
 
+/*
+ * A host without a quorum refuses everything for now, which is no news to its plan. Nor is it that the
+ * viewer of a project may only look.
+ */
+static bool refusal_is_no_news(const Hv__ControlResponse *r, struct plan_trial how)
+{
+	const Hv__TryResponse *tried = r->try_command;
+
+	return tried->n_obstacles && ((r->stale && tried->obstacles[0]->rc == HV_TRY_AGAIN) ||
+				      (how.as_view && tried->obstacles[0]->rc == HV_NOT_PERMITTED));
+}
+
+enum hv_rc dry_run_try_first(struct cli *cli, size_t count, struct plan_trial how)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+
+	if (!count || send_first(cli, count, how, NULL, &r) != CLIENT_ANSWERED ||
+	    r->body_case != HV__CONTROL_RESPONSE__BODY_TRY_COMMAND ||
+	    !r->try_command->n_obstacles || refusal_is_no_news(r, how))
+		return HV_OK;
+	if (how.tells_obstacles)
+		tell_obstacles(cli, r->try_command);
+	return (enum hv_rc)r->try_command->obstacles[0]->rc;
+}
+
 enum hv_rc dry_run_try(struct cli *cli, const Hv__Command *command, struct plan_trial how)
 {
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
@@ -222,10 +247,7 @@ enum hv_rc dry_run_try(struct cli *cli, const Hv__Command *command, struct plan_
 		cli_notice(cli, NOTICE_NOT_COMPUTED,
 			   "this host is not part of the active cluster: the plan is by its last "
 			   "state, and the command would be refused now");
-	/* A host without a quorum refuses everything for now, which is no news to its plan. Nor is it
-	 * that the viewer of a project may only look. */
-	if ((r->stale && tried->n_obstacles && tried->obstacles[0]->rc == HV_TRY_AGAIN) ||
-	    (how.as_view && tried->n_obstacles && tried->obstacles[0]->rc == HV_NOT_PERMITTED)) {
+	if (refusal_is_no_news(r, how)) {
 		tell_untried(cli);
 		return HV_OK;
 	}
@@ -265,13 +287,10 @@ enum hv_rc dry_run_close(struct cli *cli, const Hv__ControlResponse *response, e
 /* The real command fails with its first obstacle, which may be that of a command before the CLI's own. */
 static void find_first_refusal(struct cli *cli)
 {
-	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	enum hv_rc rc = dry_run_try_first(cli, current->held_before, (struct plan_trial){0});
 
-	if (current->held_before &&
-	    send_first(cli, current->held_before, (struct plan_trial){0}, NULL, &r) ==
-		CLIENT_ANSWERED &&
-	    r->body_case == HV__CONTROL_RESPONSE__BODY_TRY_COMMAND && r->try_command->n_obstacles)
-		current->refusal = (enum hv_rc)r->try_command->obstacles[0]->rc;
+	if (rc != HV_OK)
+		current->refusal = rc;
 }
 
 /* A write that is no command is still recorded in the log first. */

@@ -56,6 +56,8 @@ struct plan_trial {
  * Returns the code of the first obstacle, or HV_OK. A trial that cannot be had gives only a notice.
  */
 enum hv_rc dry_run_try(struct cli *cli, const Hv__Command *command, struct plan_trial how);
+/* Before an incomplete trial: tells the obstacles of the first `count` held commands, and returns the first code. */
+enum hv_rc dry_run_try_first(struct cli *cli, size_t count, struct plan_trial how);
 /* Before that: the trial lacks a part of the command, so these topics (effect_list.h) are not computed. */
 void dry_run_unknown(uint32_t topics);
 /* Makes `refusal` the exit status, unless the plan has set one. Returns HV_OK. */

@@ -2,7 +2,7 @@
 /*
  * Each step makes a dry run that hands its commands over (cli/dry_run.h). A step plans by the cluster as it
  * is, and a trial does not learn what hosts make of a new disk or storage. So a step that builds on such
- * work may be refused only in the trial, and its refusal does not count.
+ * work may be refused only in the trial, and its refusal does not count. That of an earlier step does.
  */
 #include "cli/apply/trial.h"
 
@@ -28,8 +28,8 @@ enum hv_rc plan_try(struct plan *plan)
 {
 	struct plan_trial how = {.as_view = true, .tells_obstacles = true, .warns = true};
 	_cleanup_buffer_ struct buffer untried = {0};
-	size_t count = 0;
-	enum hv_rc rc;
+	size_t count = 0, certain = 0;
+	enum hv_rc rc, refusal;
 
 	dry_run_collect();
 	for (size_t i = 0; i < plan->count; i++) {
@@ -37,14 +37,17 @@ enum hv_rc plan_try(struct plan *plan)
 
 		if (!hold_step(plan->cli, step) && count++ < STEPS_NAMED)
 			buffer_join(&untried, ", ", "'%s %s'", step->title, step->name);
+		if (!count && !how.incomplete)
+			certain = dry_run_held();
 		if (count ||
 		    (i + 1 < plan->count && (step->kind == &kind_vms || step->kind->await)))
 			how.incomplete = true;
 	}
+	refusal = how.incomplete ? dry_run_try_first(plan->cli, certain, how) : HV_OK;
 	rc = dry_run_try(plan->cli, NULL, how);
 	if (count > STEPS_NAMED)
 		buffer_printf(&untried, " and %zu more steps", count - STEPS_NAMED);
 	if (count || (how.incomplete && rc != HV_OK))
 		effects_lack(plan->cli, count ? untried.data : "some steps");
-	return how.incomplete ? HV_OK : rc;
+	return how.incomplete ? refusal : rc;
 }

@@ -1,15 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cli/vm/change.h"
 
+#include "base/size.h"
+#include "cli/dry_run.h"
 #include "cli/parse/commands.h"
 #include "cli/image/lookup.h"
+#include "cli/output/format.h"
 #include "cli/output/notice.h"
 #include "cli/parse/path_word.h"
 #include "cli/query.h"
 #include "cli/vm/secure_boot.h"
 #include "cli/storage/storages.h"
+#include "cli/storage/usage.h"
 #include "cli/vm/new_vm.h"
 #include "cli/vm/task.h"
+#include "proto/disk_size.h"
 #include "proto/image_name.h"
 #include "proto/message.h"
 #include "proto/resource_keys.h"
@@ -282,6 +287,26 @@ enum hv_rc cmd_media_insert(struct cli *cli)
 	return rc == HV_OK ? change_device(cli, cli->args[2], file) : rc;
 }
 
+/* A trial runs no step on a host. It gets the growth that the host would find, for the quota. */
+static void measure_for_trial(struct cli *cli, Hv__DiskResize *resize)
+{
+	_cleanup_usage_ struct usage u = {.error = ""};
+
+	usage_ask(cli, cli->args[0], NULL, &u);
+	for (size_t i = 0; u.figures && i < u.figures->n_disks; i++) {
+		const Hv__DiskUsage *d = u.figures->disks[i];
+
+		if (strcmp(d->target, resize->device) != 0 || d->size_bytes == FORMAT_NEVER)
+			continue;
+		if (disk_size_rounded(resize->bytes) < d->size_bytes)
+			dry_run_obstacle(cli, HV_REFUSED, NULL, DISK_SHRINKS, resize->device,
+					 HV_SIZE_TEXT(d->size_bytes));
+		resize->bytes = resize->bytes > d->size_bytes ? resize->bytes - d->size_bytes : 0;
+		resize->relative = true;
+		return;
+	}
+}
+
 enum hv_rc cmd_disk_resize(struct cli *cli)
 {
 	Hv__DiskResize resize = HV__DISK_RESIZE__INIT;
@@ -289,5 +314,7 @@ enum hv_rc cmd_disk_resize(struct cli *cli)
 	resize.device = (char *)cli->args[1];
 	resize.relative = cli->args[2][0] == '+';
 	resize.bytes = value_bytes(cli->args[2] + resize.relative);
+	if (dry_run_is_on() && !resize.relative)
+		measure_for_trial(cli, &resize);
 	return run_task(cli, "resize", &resize.base, "changed");
 }

@@ -51,6 +51,31 @@ enum hv_rc prepare_vm_restart(const struct cluster *c, const Hv__VmRestart *rest
 	return HV_REFUSED;
 }
 
+/* The first VM that has to stop before `vm`, and is locked; NULL: none. */
+static const struct vm *locked_dependent(const struct vm *vm)
+{
+	for (size_t i = 0; i < vm->n_rules; i++) {
+		const struct vm *other = rule_holds_stop(vm->rules[i], vm);
+		const struct vm *locked = !other || other->lock ? other : locked_dependent(other);
+
+		if (locked)
+			return locked;
+	}
+	return NULL;
+}
+
+static char *lock_warning(const struct vm *vm)
+{
+	const struct vm *locked = vm && vm->node ? locked_dependent(vm) : NULL;
+
+	if (!locked)
+		return NULL;
+	return hv_xasprintf(
+	    "VM %s runs on until VM %s, which needs it and stops first, is unlocked "
+	    "(locked: %.200s)",
+	    vm->name, locked->name, locked->lock);
+}
+
 enum hv_rc prepare_vm_stop(const struct cluster *c, const Hv__VmStop *stop,
 			   struct command_plan *plan)
 {
@@ -61,6 +86,8 @@ enum hv_rc prepare_vm_stop(const struct cluster *c, const Hv__VmStop *stop,
 		return command_refuse_closed(c, GATE_STOP_NOTE, plan);
 	if (!stop->force && originals_refuse_stop(c, vm, plan) != HV_OK)
 		return HV_REFUSED;
+	if (!stop->force)
+		command_plan_warn(plan, lock_warning(vm));
 	if (missing)
 		command_plan_warn(plan, hv_xasprintf("it cannot be started again: %s", missing));
 	return HV_OK;

@@ -14,6 +14,7 @@
 #include "hypervisor/task/files.h"
 #include "hypervisor/task/measure.h"
 #include "storage/qemu_img.h"
+#include "proto/disk_size.h"
 #include "proto/storage_kind.h"
 
 #include <errno.h>
@@ -182,13 +183,11 @@ enum job_step resize_measure(struct step *s)
 	} else if (!measure(s, disk, &bytes)) {
 		return JOB_DONE;
 	}
-	resize->bytes = (resize->bytes + (resize->relative ? bytes : 0) + 4095) / 4096 * 4096;
+	resize->bytes = disk_size_rounded(resize->bytes + (resize->relative ? bytes : 0));
 	resize->relative = false;
 	if (resize->bytes < bytes)
-		return job_finish(
-		    s->job, HV_REFUSED,
-		    "%s has %s, and shrinking would destroy data: give a larger size, or +SIZE",
-		    resize->device, HV_SIZE_TEXT(bytes));
+		return job_finish(s->job, HV_REFUSED, DISK_SHRINKS, resize->device,
+				  HV_SIZE_TEXT(bytes));
 	measure_growth(s, bytes, resize->bytes);
 	/* An unchanged size becomes "+0": a repeated resize-grow could not tell who has grown the disk. */
 	if (resize->bytes == bytes) {

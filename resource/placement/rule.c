@@ -375,20 +375,25 @@ bool rules_tied(const struct vm *vm)
 
 /* ---- who stops first */
 
+const struct vm *rule_holds_stop(const struct rule *r, const struct vm *vm)
+{
+	const struct vm *other = r->members[0];
+	bool ours = KIND(r, FOLLOW) || (KIND(r, AFTER) && r->mandatory);
+
+	/* A paused one would never stop by itself, and does not run; one that is not managed is a
+	 * person's affair. */
+	if (ours && r->members[1] == vm && other->state != VM_PAUSED && other->managed &&
+	    (vm_is_up(other) || other->state == VM_STARTING || other->state == VM_STOPPING ||
+	     other->state == VM_CHECKING))
+		return other;
+	return NULL;
+}
+
 bool rules_hold_stop(const struct vm *vm)
 {
-	for (size_t i = 0; i < vm->n_rules; i++) {
-		const struct rule *r = vm->rules[i];
-		const struct vm *other = r->members[0];
-		bool ours = KIND(r, FOLLOW) || (KIND(r, AFTER) && r->mandatory);
-
-		/* A paused one would never stop by itself, and does not run; one that is not
-		 * managed is a person's affair. */
-		if (ours && r->members[1] == vm && other->state != VM_PAUSED && other->managed &&
-		    (vm_is_up(other) || other->state == VM_STARTING ||
-		     other->state == VM_STOPPING || other->state == VM_CHECKING))
+	for (size_t i = 0; i < vm->n_rules; i++)
+		if (rule_holds_stop(vm->rules[i], vm))
 			return true;
-	}
 	return false;
 }
 

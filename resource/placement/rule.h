@@ -107,6 +107,8 @@ bool rules_tied(const struct vm *vm);
 bool rules_idle(const struct vm *vm);
 /* Those that need it run: they are stopped before it is. */
 bool rules_hold_stop(const struct vm *vm);
+/* The VM for which one rule says so; NULL: none. */
+const struct vm *rule_holds_stop(const struct rule *r, const struct vm *vm);
 /* The same where it stops to be started again: those that stop for that, and can be stopped. */
 bool rules_hold_restart(const struct cluster *c, const struct vm *vm);
 

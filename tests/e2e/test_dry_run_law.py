@@ -53,6 +53,26 @@ def test_random_commands_of_all_rows(cluster: Cluster) -> None:
     assert min(law.counts["refused"], law.counts["real commands"] - law.counts["refused"], 2 * law.counts["effects"]) >= count // 10
 
 
+def test_refusals_of_hosts_and_waits_for_locks_are_foreseen(lab: Lab, cluster: Cluster) -> None:
+    def statuses(line: str) -> tuple[int, int]:
+        return cluster.run(*line.split(), "--dry-run", check=False).returncode, cluster.run(*line.split(), check=False).returncode
+
+    prepare(lab, cluster)
+    cluster.run("project", "add", "red", "--max-disk", "20M", "--max-memory", "100M")
+    for name in "a", "b":
+        cluster.run("vm", "create", name, "--memory", "32M", "--disk", "8M", "--project", "red", "--stopped", "--wait")
+    (lab.shared / "wish.yaml").write_text("vms: {a: {memory: 1G}, b: {priority: 5}}")
+    for line in "disk resize a vda 4M", "disk resize a vda 13M", "disk resize a vda +5M", "apply /srv/vms/wish.yaml":
+        tried, done = statuses(line)
+        assert tried == done != 0, line
+    assert statuses("disk resize a vda 8M") == statuses("disk resize a vda 12M") == (0, 0)
+
+    needing_guests(lab, cluster)
+    cluster.run("vm", "lock", "shop", "tape")
+    assert "until VM shop, which needs it" in cluster.run("vm", "stop", "dns", "--dry-run").stderr
+    assert "unlocked" not in cluster.run("vm", "stop", "dns", "--force", "--dry-run").stderr
+
+
 def test_several_vms_are_tried_together_and_asked_about(lab: Lab, cluster: Cluster) -> None:
     needing_guests(lab, cluster)
     add_guests(lab, cluster, ["other"])

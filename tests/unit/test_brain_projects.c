@@ -413,6 +413,18 @@ Test(projects, a_resize_is_judged_by_what_the_host_has_measured)
 	cr_expect_eq(used().disk_mib, 150);
 }
 
+Test(projects, the_growth_of_a_disk_is_judged_at_once)
+{
+	Hv__DiskResize d = HV__DISK_RESIZE__INIT;
+
+	db_with_limit("disk_mib", 200);
+	d.relative = true;
+	d.bytes = 101 << 20;
+	cr_expect_eq(send_task("db", "resize", &d.base, NULL), HV_LIMIT);
+	d.bytes = 100 << 20;
+	cr_expect_eq(send_task("db", "resize", &d.base, NULL), HV_OK);
+}
+
 Test(projects, a_disk_that_only_snapshots_keep_still_counts)
 {
 	db_with_limit("disk_mib", 120);

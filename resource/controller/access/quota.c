@@ -216,6 +216,14 @@ static struct project_amounts wish_of_change(const struct vm *vm, const Hv__VmCh
 	return wish;
 }
 
+/* Only a host knows by how much a disk grows to an absolute size. */
+static struct project_amounts wish_of_resize(const struct vm *vm, const Hv__DiskResize *resize)
+{
+	uint64_t mib = resize->relative ? resize->bytes >> 20 : 0;
+
+	return (struct project_amounts){.disk_mib = mib ? disks_with_snapshots(vm) + mib : 0};
+}
+
 /* A revert whose VM does not start leaves a snapshot, and an owner can provoke that with a stop. */
 static uint64_t snapshots_for_revert(const struct cluster *c, const struct vm *vm)
 {
@@ -282,6 +290,8 @@ static struct project_amounts wish_of_task(const struct cluster *c, const struct
 		return (struct project_amounts){0};
 	if (kind == &task_change)
 		return wish_of_change(vm, data);
+	if (kind == &task_resize && gate_open(c, GATE_GROWTH_WISH))
+		return wish_of_resize(vm, data);
 	if (kind == &task_snapshot)
 		return wish_of_snapshot(c, vm, data);
 	if (kind == &task_replace && files->replacement)
