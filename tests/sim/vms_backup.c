@@ -443,6 +443,8 @@ static void end_summaries(struct sim *s, struct host *h)
 		if (!b->jobs[i].summary_us)
 			continue;
 		job.name = b->jobs[i].name;
+		/* Only turning it off ends the wait, also of a job that waits just for its history. */
+		job.summary = (Hv__BackupJobAdd__Summary)!b->jobs[i].summary;
 		ASK(s, h, BACKUP_JOB_SET, backup_job_set, set);
 		return;
 	}
