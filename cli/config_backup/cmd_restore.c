@@ -323,7 +323,13 @@ static void name_other_command(struct cli *cli, const Hv__Backup *b, const struc
 			   word, word);
 }
 
-static void tell_newer(struct cli *cli, const Hv__Backup *b, const struct restore_plan *plan)
+static void hold_start(void *plan, const struct found_state *newer)
+{
+	if (newer->found)
+		restore_plan_hold_start(plan, newer->found->record, newer->uuid);
+}
+
+static void tell_newer(struct cli *cli, const Hv__Backup *b, struct restore_plan *plan)
 {
 	_cleanup_free_ struct found_state *taken = hv_xcalloc(plan->n_steps + 1, sizeof(*taken));
 	size_t count = 0;
@@ -336,7 +342,7 @@ static void tell_newer(struct cli *cli, const Hv__Backup *b, const struct restor
 		taken[count] = state_of_saved(b);
 		taken[count++].uuid = s->command->vm_add->uuid;
 	}
-	newer_tell_all(cli, taken, count, b);
+	newer_tell_all(cli, taken, count, &(struct newer_saved){b, hold_start, plan});
 }
 
 enum hv_rc cmd_restore(struct cli *cli)
@@ -367,16 +373,16 @@ enum hv_rc cmd_restore(struct cli *cli)
 	disks.backup = b;
 	disks.c = now.c;
 	restore_plan_init(&plan, b, now.c, &options);
+	tell_newer(cli, b, &plan);
 	if (!cli->options.json)
 		show_plan(cli, b, &plan);
 	if (!options.n_vms || brings_vms(&plan))
 		restore_name_sites(cli, b, now.c);
 	if (brings_vms(&plan))
 		cli_notice(cli, NOTICE_RESTORE_PLAN,
-			   "disks that were moved, merged or attached after the backup are not "
-			   "detected: if in doubt, read " QUOTED_CMD(
+			   "disks that were moved, merged or attached after the backup are "
+			   "detected only by a VM's record: if in doubt, read " QUOTED_CMD(
 			       "hvcluster vm show VM --xml") " before a VM starts");
-	tell_newer(cli, b, &plan);
 	/* A restored target keeps its writer id, so `vm restore` will not ask for --off later. */
 	if (brings_vms(&plan) || brings(&plan, HV__COMMAND__BODY_BACKUP_TARGET_ADD))
 		rc = check_old_hosts(cli, b, now.c);

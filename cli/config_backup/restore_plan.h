@@ -10,6 +10,7 @@
 #define HV_CLI_CONFIG_BACKUP_RESTORE_PLAN_H
 
 #include "cli/config_backup/backup.h"
+#include "proto/vmrecord.pb-c.h"
 #include "resource/state/name_list.h"
 
 enum restore_action {
@@ -51,6 +52,9 @@ struct restore_plan {
 	size_t n_steps;
 };
 
+/* Leaves the VM stopped if this record, which is newer than the backup, speaks against its saved disks. */
+void restore_plan_hold_start(struct restore_plan *plan, const Hv__VmRecord *record,
+			     const char *uuid);
 /* Adjusts the rules in `b` to the VMs that the cluster will have. `b` must outlive the plan. */
 void restore_plan_init(struct restore_plan *ret, Hv__Backup *b, const struct cluster *c,
 		       const struct restore_options *options);

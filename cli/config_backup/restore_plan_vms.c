@@ -3,11 +3,14 @@
 #include "cli/config_backup/restore_planner.h"
 
 #include "base/text.h"
+#include "base/xml_text.h"
 #include "proto/message.h"
+#include "proto/record_kind.h"
 #include "proto/tags.h"
 #include "resource/placement/rule.h"
 #include "resource/state/level.h"
 
+#define NOT_STARTED "not started: %s. 'hvcluster vm start' starts it anyway"
 #define UNSEARCHED "its storage cannot be searched, so it may have been handed over to another site"
 
 /* ---- VMs whose disks fill from a point */
@@ -255,12 +258,46 @@ void restore_plan_start(struct planner *p, Hv__Command *cmd)
 		decide(step, RESTORE_SKIP,
 		       "not started without its rules; 'hvcluster vm start' starts it");
 	else if (doubt)
-		decide(step, RESTORE_SKIP, "not started: %s. 'hvcluster vm start' starts it anyway",
-		       doubt);
+		decide(step, RESTORE_SKIP, NOT_STARTED, doubt);
 	else if (json_object_get(p->refilled, name))
 		decide(step, RESTORE_START, "with its present disks");
 	else
 		decide(step, RESTORE_START, "with the disks that it had at the time of the backup");
+}
+
+static const char *doubt_by_record(const Hv__VmAdd *saved, const Hv__VmRecord *record)
+{
+	if (record->ties && *record->ties->replica_site)
+		return "it was replicated after the backup, so another site may run it";
+	for (size_t i = 0; record->role != RECORD_ROLE(COPY) && i < record->n_beside; i++) {
+		const bool is_saved = xml_text_has_value(saved->xml, record->beside[i]) ||
+				      xml_text_has_value(saved->changes, record->beside[i]);
+
+		if (*record->beside[i] == '/' &&
+		    is_saved == (record->role == RECORD_ROLE(SUPERSEDED)))
+			return "its disks have changed after the backup";
+	}
+	return NULL;
+}
+
+void restore_plan_hold_start(struct restore_plan *plan, const Hv__VmRecord *record,
+			     const char *uuid)
+{
+	const Hv__VmAdd *saved = NULL;
+
+	for (struct restore_step *s = plan->steps; s < plan->steps + plan->n_steps; s++) {
+		const char *doubt;
+
+		if (s->command && s->command->body_case == HV__COMMAND__BODY_VM_ADD &&
+		    strcmp(s->command->vm_add->uuid, uuid) == 0)
+			saved = s->command->vm_add;
+		if (!saved || s->action != RESTORE_START ||
+		    strcmp(s->command->vm_start->name, saved->name) != 0)
+			continue;
+		doubt = doubt_by_record(saved, record);
+		if (doubt)
+			decide(s, RESTORE_SKIP, NOT_STARTED, doubt);
+	}
 }
 
 /* ---- replicas, which are only named */

@@ -5,9 +5,15 @@
 
 #include "cli/inventory/inventory.h"
 
-/* `taken` has one state for each VM. `saved` may be NULL; its storages are searched, too. */
+struct newer_saved {
+	const Hv__Backup *backup; /* its storages are searched, too */
+	void (*told)(void *user, const struct found_state *newer);
+	void *user;
+};
+
+/* `taken` has one state for each VM. `from` may be NULL. */
 void newer_tell_all(struct cli *cli, const struct found_state *taken, size_t count,
-		    const Hv__Backup *saved);
+		    const struct newer_saved *from);
 
 static inline void newer_tell(struct cli *cli, struct found_state taken)
 {

@@ -3,6 +3,7 @@
 import pytest
 
 from labkit import PATIENCE, wait_until
+from new_vms import prepare
 from support import add_guests, assert_once
 
 FILE = "/srv/vms/lab.backup"
@@ -80,6 +81,24 @@ def test_restore_after_a_mistake_and_after_the_loss_of_all_hosts(lab, cluster):
     assert LATER_OVERLAY in lab.exec(host, "virsh", "domblklist", "db").stdout
     assert_once(lab, cluster, ["db", "web"])
     assert "Restored: 0." in cluster.run("restore", FILE, "--start").stdout
+
+
+@pytest.mark.hosts(1)
+def test_a_vm_is_not_started_on_the_disk_that_it_has_left_since_the_backup(lab, cluster):
+    prepare(lab, cluster)
+    (lab.shared / "more").mkdir()
+    for name in "moved", "changed":
+        cluster.run("vm", "create", name, "--memory", "32M", "--disk", "4M", "--wait")
+    cluster.run("backup", FILE)
+    cluster.run("disk", "move", "moved", "vda", "/srv/vms/more", "--keep-old", "--wait")
+    cluster.run("vm", "set", "changed", "priority=7")
+    wait_until(lambda: [it for it in (lab.shared / "more").rglob(".hvcluster-*-*") if it.stat().st_size], PATIENCE, "the record")
+
+    lose_all_hosts(lab, cluster)
+    wait_until(lambda: "--off" not in cluster.run("restore", FILE, "--dry-run", check=False).stderr, PATIENCE, "the host is known")
+    done = cluster.run("restore", FILE, "--yes", "--start", check=False)
+    assert done.returncode == 4 and "its disks have changed after the backup" in " ".join(done.stdout.split())
+    assert {name: vm["intent"] for name, vm in cluster.vms().items()} == {"moved": "stopped", "changed": "started"}
 
 
 def test_a_restored_site_starts_no_vm_of_the_other_and_replicates_again(sites):
