@@ -176,7 +176,7 @@ static void on_symptoms_timer(void *data)
 	symptoms_look(&h->symptoms, !h->told || h->told_ok, mono_ms());
 	replaced_disk_watch(fitness_watch_table(h->fitness), mono_ms());
 	filter_survey_check();
-	storage_raise_read_only(h->storage, fitness_watch_table(h->fitness));
+	storage_raise_conditions(h->storage, fitness_watch_table(h->fitness));
 	qb_loop_timer_add(h->loop, QB_LOOP_LOW, SYMPTOMS_EVERY_MS * 1000000ULL, h,
 			  on_symptoms_timer, &t);
 }

@@ -24,6 +24,7 @@
 /* `check` probes for these by itself. */
 #define LINK_DOWN_CODE "corosync-link-down"
 #define PING_TIMEOUT_CODE "corosync-ping-timeout"
+#define NFS_UNSAFE_CODE "nfs-mount-unsafe"
 
 /* The views of a VM look for these (clusterd/views/view_guest.h). */
 #define QEMU_DEAD_CODE "qemu-dead"
@@ -270,6 +271,9 @@
 	X(STORAGE_READ_ONLY, "storage-read-only", error, none, \
 	  "a storage no longer takes writes", \
 	  "look for the cause in 'journalctl -k' and on the storage's server, then make it writable again") \
+	X(NFS_UNSAFE, NFS_UNSAFE_CODE, error, none, \
+	  "a storage with VMs' disks has an NFS mount that can lose writes, or keep VMs from failing over", \
+	  "drain the host, and mount it there with the options hard,vers=4,lookupcache=pos only") \
 	X(LUN_PATH, "lun-path-lost", warning, none, \
 	  "a path to a LUN is lost, and the host loses the storage with the last one", \
 	  "see 'multipath -ll' on the host, and check that path's cable, switch and port of the array; if it is gone for good, run 'hvcluster storage recount STORAGE'") \

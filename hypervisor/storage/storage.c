@@ -12,6 +12,7 @@
 #include "hypervisor/storage/pool_place.h"
 #include "hypervisor/trash/trash.h"
 #include "proto/storage_kind.h"
+#include "storage/nfs/mount.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -433,13 +434,28 @@ void storage_watch_hosts(struct storage_watch *s, const Hv__RbdHostsList *hosts)
 
 /* ---- telling */
 
-void storage_raise_read_only(const struct storage_watch *s, const struct fitness_table *vms)
+/* Resolving a link could hang, so a place that leads to NFS through one is left to `check`. */
+static void raise_nfs_faults(const char *place)
+{
+	_cleanup_(nfs_mount_done) struct nfs_mount m = nfs_mount_find("/proc/self/mounts", place);
+	const unsigned faults = m.options ? nfs_options_faults(m.options) & ~NFS_LOOKUP_CACHE : 0;
+
+	if (faults)
+		condition_raise(CONDITION_NFS_UNSAFE, place, "it is mounted %s",
+				nfs_fault_words(faults));
+}
+
+void storage_raise_conditions(const struct storage_watch *s, const struct fitness_table *vms)
 {
 	condition_clear(CONDITION_STORAGE_READ_ONLY, NULL);
-	for (const struct place *p = s->first; p; p = p->next)
+	condition_clear(CONDITION_NFS_UNSAFE, NULL);
+	for (const struct place *p = s->first; p; p = p->next) {
 		if (p->wanted && p->read_only &&
 		    (p->was_writable || fitness_table_writes_to(vms, p->path)))
 			condition_set(CONDITION_STORAGE_READ_ONLY, p->path, "");
+		if (p->wanted && p->sight.remote && fitness_table_writes_to(vms, p->path))
+			raise_nfs_faults(p->path);
+	}
 }
 
 Hv__HvStorage *storage_report(const struct storage_watch *s)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Findings about storage: present, the same on all hosts, writable, fast enough. */
 #include "setup/check/judge_priv.h"
+#include "storage/nfs/mount.h"
 
 #include <string.h>
 
@@ -124,42 +125,29 @@ static void compare(const struct survey *s, const void *const all[HV_MAX_NODES],
 
 /* ---- how it is mounted */
 
-static bool has_option(const Hv__StorageFacts *f, const char *beginning)
-{
-	_cleanup_free_ char *options = hv_xasprintf(",%s,", f->mount_options);
-	_cleanup_free_ char *wanted = hv_xasprintf(",%s", beginning);
-
-	return strstr(options, wanted) != NULL;
-}
-
-static void report_option(enum check_code code, const char *name, const Hv__StorageFacts *f,
-			  const char *what, Hv__CheckReport *r)
-{
-	finding_fix(
-	    report_add(r, code, name, "%s is mounted %s", f->path, what),
-	    "drain %s, and mount it there with the options hard,vers=4,lookupcache=pos only", name);
-}
-
-/* QEMU's locks are fcntl() locks, which local_lock=flock leaves on the server. */
 static void judge_nfs(const char *name, const Hv__StorageFacts *f, Hv__CheckReport *r)
 {
-	if (has_option(f, "nolock,") || has_option(f, "local_lock=all,") ||
-	    has_option(f, "local_lock=posix,"))
-		report_option(CHECK_NFS_LOCAL_LOCKS, name, f, "with locks that stay on this host",
-			      r);
-	else if (has_option(f, "vers=3,") || has_option(f, "vers=2,"))
-		report_option(CHECK_NFS_VERSION, name, f, "with an NFS version below 4", r);
-	if (has_option(f, "soft,") || has_option(f, "softerr,"))
-		report_option(CHECK_NFS_SOFT, name, f, "with 'soft'", r);
-	if (!has_option(f, "lookupcache=pos") && !has_option(f, "lookupcache=none,"))
-		report_option(CHECK_NFS_LOOKUP_CACHE, name, f, "without lookupcache=pos", r);
+	static const struct {
+		enum nfs_fault fault;
+		enum check_code code;
+	} rows[] = {{NFS_LOCAL_LOCKS, CHECK_NFS_LOCAL_LOCKS},
+		    {NFS_BELOW_4, CHECK_NFS_VERSION},
+		    {NFS_SOFT, CHECK_NFS_SOFT},
+		    {NFS_LOOKUP_CACHE, CHECK_NFS_LOOKUP_CACHE}};
+	const unsigned faults = nfs_options_faults(f->mount_options);
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+		if (faults & rows[i].fault)
+			finding_fix(report_add(r, rows[i].code, name, "%s is mounted %s", f->path,
+					       nfs_fault_words(rows[i].fault)),
+				    "drain %s, and mount it there with the options "
+				    "hard,vers=4,lookupcache=pos only",
+				    name);
 }
 
-/* A folder that is only read, as one of ISO images, has no writer to lock out. */
 static void judge_mount(const char *name, const Hv__StorageFacts *f, Hv__CheckReport *r)
 {
-	if (*f->mount_options && !has_option(f, "ro,"))
-		judge_nfs(name, f, r);
+	judge_nfs(name, f, r);
 	if (f->squashed)
 		finding_fix(report_add(r, CHECK_ROOT_SQUASH, name, "%s treats root as another user",
 				       f->path),
