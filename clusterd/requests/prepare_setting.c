@@ -198,6 +198,8 @@ enum hv_rc prepare_setting_set(const struct cluster *c, const Hv__SettingSet *se
 		plan->warning =
 		    hv_xstrdup("admission control stays on for the loss of a zone or a host, "
 			       "until 'hvcluster settings set survive_zone=off'");
+	if (strcmp(set->key, "quorum_loss") == 0 && strcmp(set->value, "ignore") == 0)
+		plan->warning = hv_xstrdup(QUORUM_IGNORED_WARNING);
 	if (strcmp(set->key, DISK_WITNESS) == 0)
 		warn_of_witness(c, set->value, plan);
 	if (strcmp(set->key, FACTOR_SETTING) == 0 && gate_open(c, GATE_FACTORS))

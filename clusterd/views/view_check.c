@@ -12,8 +12,8 @@
 
 #include "base/plural.h"
 #include "clusterd/views/view_zone.h"
-#include "fence/bmc_agent.h"
 #include "proto/message.h"
+#include "resource/controller/fence/disk_witness.h"
 #include "resource/controller/fence/nfs_client.h"
 #include "resource/placement/cpu_vendor.h"
 #include "resource/placement/fitness.h"
@@ -69,7 +69,8 @@ static void add_conditions(struct findings *all, const struct view *v)
 
 		/* The check's own probes find these, and are more recent. */
 		if (strcmp(w.it.code, LINK_DOWN_CODE) == 0 ||
-		    strcmp(w.it.code, PING_TIMEOUT_CODE) == 0)
+		    strcmp(w.it.code, PING_TIMEOUT_CODE) == 0 ||
+		    strcmp(w.it.code, NFS_UNSAFE_CODE) == 0)
 			continue;
 		f = MESSAGE_NEW(check_finding);
 		f->code = view_str(w.it.code);
@@ -129,12 +130,19 @@ static void add_device(struct findings *all, const struct view *v, const struct 
 			 n->name, n->name, d->name));
 }
 
-static bool is_only_cut_from_storage(const struct view *v, const struct node *n)
+/* Two hosts without a witness fence each other, and only the head start lets one of them win. */
+static void add_slow_fence(struct findings *all, const struct view *v, const struct node *n)
 {
-	for (size_t i = 0; i < n->n_devices; i++)
-		if (!fence_agent_cuts_storage(n->devices[i]->agent))
-			return false;
-	return n->n_devices && cluster_node_count(v->c) > 1;
+	const unsigned long long took_ms = n->fence_took_us / HV_US_PER_MS;
+
+	if (!n->n_devices || !disk_witness_peer(v->c, n->id) || v->c->list.device ||
+	    disk_witness_storage(v->c) || n->fence_took_us <= v->c->tuning.fence_priority_delay_us)
+		return;
+	add(all, CHECK_FENCE_SLOW, n->name,
+	    hv_xasprintf("its latest fence took %llu ms, which is above fence_priority_delay_ms",
+			 took_ms),
+	    hv_xasprintf("hvcluster settings set fence_priority_delay_ms=%llu",
+			 (took_ms / 1000 + 3) * 1000));
 }
 
 static void add_fencing(struct findings *all, const struct view *v, const struct node *n)
@@ -151,11 +159,12 @@ static void add_fencing(struct findings *all, const struct view *v, const struct
 		add(all, CHECK_FENCE_FAILS, n->name, hv_xstrdup("the host has failed its drill"),
 		    hv_xasprintf("remove the cause, then: hvcluster drill %s --by %s", n->name,
 				 node_drill_failures(n) & WAY_DEVICE ? "device" : "watchdog"));
-	if (is_only_cut_from_storage(v, n))
+	add_slow_fence(all, v, n);
+	if (view_is_only_cut_from_storage(v, n))
 		add(all, CHECK_FENCE_STORAGE_ONLY, n->name,
-		    hv_xasprintf(
-			"%s cuts the host off from a storage, and no fence device switches it off",
-			n->devices[0]->agent),
+		    hv_xasprintf("%s cuts the host off from a storage, and no device of that level "
+				 "switches it off",
+				 n->devices[0]->agent),
 		    hv_xstrdup("add the host's BMC to the same level; or remove the device and use "
 			       "watchdogs, with two hosts by 'hvcluster quorum disk add STORAGE'"));
 	if (!provable)

@@ -4,6 +4,7 @@
 #include "clusterd/views/view_items.h"
 
 #include "base/plural.h"
+#include "fence/bmc_agent.h"
 #include "resource/controller/fence/fence_trust.h"
 
 #include <inttypes.h>
@@ -76,6 +77,14 @@ static enum ability node_ability(const struct view *v, const struct node *n)
 bool view_can_be_fenced(const struct view *v, const struct node *n)
 {
 	return node_ability(v, n) >= WAITS || cluster_watchdog_proves(v->c, n);
+}
+
+bool view_is_only_cut_from_storage(const struct view *v, const struct node *n)
+{
+	for (size_t i = 0; i < n->n_devices && n->devices[i]->level == n->devices[0]->level; i++)
+		if (!fence_agent_cuts_storage(n->devices[i]->agent))
+			return false;
+	return n->n_devices && cluster_node_count(v->c) > 1;
 }
 
 const char *view_fencing_word(const struct view *v, const struct node *n)

@@ -122,6 +122,8 @@ Hv__Health *view_health(const struct view *v, const Hv__StatusResponse *s);
 /* ---- view_fence.c */
 /* Would a device or the watchdog prove the node off? */
 bool view_can_be_fenced(const struct view *v, const struct node *n);
+/* Does its first level of fence devices leave it running, as fence_scsi does? */
+bool view_is_only_cut_from_storage(const struct view *v, const struct node *n);
 /* Would one network's outage reset the hosts, without anybody having accepted that? */
 bool view_has_single_network(const struct view *v);
 /* One word: could the node be fenced now? */

@@ -2,11 +2,13 @@
 #include "clusterd/views/view_protection.h"
 
 #include "clusterd/requests/copy_disks.h"
+#include "clusterd/views/view_api.h"
 #include "clusterd/views/view_condition.h"
 #include "clusterd/views/view_guest.h"
 #include "proto/message.h"
 #include "proto/phrases.h"
 #include "resource/controller/fence/disk_witness.h"
+#include "resource/controller/fence/nfs_client.h"
 #include "resource/controller/members/list_change.h"
 #include "resource/controller/vm/restart_need.h"
 #include "resource/forecast/protection.h"
@@ -80,13 +82,43 @@ static struct lack cluster_lack(const struct view *v, const Hv__StatusResponse *
 	return lack;
 }
 
+/* Does a host mount it by NFS from one of the hosts? `tried` is a server that is known to be none. */
+static bool is_served_by_host(const struct cluster *c, const struct storage *s, const char **tried)
+{
+	for (size_t i = 0; i < cluster_node_count(c); i++) {
+		const struct storage_sight *mount = nfs_mount_of(s, cluster_node_at(c, i)->id);
+		const char *server = mount ? mount->nfs_server : *tried;
+		const bool is_ipv6 = *server == '[';
+		_cleanup_free_ char *address = NULL;
+
+		if (strcmp(server, *tried) == 0)
+			continue;
+		address =
+		    hv_xstrndup(server + is_ipv6, strcspn(server + is_ipv6, is_ipv6 ? "]" : ":"));
+		if (api_address_owner(c, address))
+			return true;
+		*tried = server;
+	}
+	return false;
+}
+
+static bool hosts_serve_nfs(const struct cluster *c)
+{
+	const char *tried = "";
+
+	for (size_t i = 0; i < cluster_storage_count(c); i++)
+		if (is_served_by_host(c, cluster_storage_at(c, i), &tried))
+			return true;
+	return false;
+}
+
 struct protection_basis view_protection_basis(const struct view *v)
 {
 	Hv__StatusResponse s = HV__STATUS_RESPONSE__INIT;
 
 	view_fence_summary(v, &s);
 	return (struct protection_basis){v, cluster_lack(v, &s), s.fence_able == s.fence_hosts,
-					 fitness_checkers(v->c)};
+					 fitness_checkers(v->c), hosts_serve_nfs(v->c)};
 }
 
 /* ---- one VM */
@@ -131,6 +163,37 @@ static struct lack own_lack(const struct cluster *c, const struct vm *vm, const 
 	return (struct lack){0};
 }
 
+/* A pool of libvirt may be either, and gets the benefit of the doubt. */
+static bool may_be_lun(const struct cluster *c, const char *place)
+{
+	const struct storage *s = cluster_storage_of(c, place);
+	const enum storage_kind kind = s ? s->kind : storage_kind_at(place);
+
+	return kind == STORAGE_KIND_DEVICE || kind == STORAGE_KIND_LVM || kind == STORAGE_KIND_POOL;
+}
+
+static struct lack disks_lack(const struct protection_basis *basis, const struct vm *vm,
+			      const struct node *n)
+{
+	const bool runs_on = view_is_only_cut_from_storage(basis->v, n);
+	const struct cluster *c = basis->v->c;
+
+	for (size_t i = 0; (runs_on || basis->hosts_serve_nfs) && i < vm->n_storage; i++) {
+		if (vm->media_places & 1U << i)
+			continue;
+		if (runs_on && !may_be_lun(c, vm->storage[i]))
+			return (struct lack){
+			    "has a disk that is on no LUN, and its host's fence device only takes "
+			    "LUNs away, so it may run twice",
+			    "see 'hvcluster check'"};
+		if (is_served_by_host(c, cluster_storage_of(c, vm->storage[i]),
+				      &(const char *){""}))
+			return (struct lack){"has a disk on NFS that one of the hosts serves",
+					     "move its disks to a server outside the cluster"};
+	}
+	return (struct lack){0};
+}
+
 static bool forecast_is_current(const struct view *v, const struct vm *vm)
 {
 	return v->protection_fresh ||
@@ -154,6 +217,8 @@ static enum verdict judge(const struct protection_basis *basis, const struct vm 
 	if (!is_up(vm) || view_vm_is_dead(v, vm))
 		return NOT_RUNNING;
 	ret->lack = basis->cluster.why ? basis->cluster : own_lack(v->c, vm, n, fenceable);
+	if (!ret->lack.why)
+		ret->lack = disks_lack(basis, vm, n);
 	if (ret->lack.why)
 		return UNPROTECTED;
 	ret->lack = view_vm_condition(v, n, vm);

@@ -23,6 +23,7 @@ struct protection_basis {
 	struct lack cluster;
 	bool all_fenceable;
 	uint64_t checkers; /* (fitness.h) */
+	bool hosts_serve_nfs;
 };
 struct protection_basis view_protection_basis(const struct view *v);
 

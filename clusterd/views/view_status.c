@@ -2,6 +2,7 @@
 #include "clusterd/grants/sight.h"
 #include "clusterd/requests/kind_verbs.h"
 #include "clusterd/requests/rbd_use.h"
+#include "clusterd/requests/prepare_setting.h"
 #include "clusterd/views/view_condition.h"
 #include "clusterd/views/view_disk_witness.h"
 #include "clusterd/views/view_failover_note.h"
@@ -255,6 +256,8 @@ static void add_warnings(const struct view *v, Hv__StatusResponse *s)
 			   hv_xstrdup("without a majority of the hosts nothing begins before the "
 				      "lost hosts are proven off; if their fencing fails, check "
 				      "that they are off and run 'hvcluster fence confirm HOST'"));
+	if (strcmp(cluster_setting(v->c, "quorum_loss"), "ignore") == 0)
+		add_warning(s, hv_xstrdup(QUORUM_IGNORED_WARNING));
 	add_warning(s, awaited_reboot_warning(v));
 	add_warning(s, lone_warning(v));
 	add_warning(s, lone_witness_warning(v));

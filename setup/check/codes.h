@@ -72,6 +72,7 @@
 	X(KVM, "kvm-missing", error, "KVM guests cannot start on the host.") \
 	X(FENCE_MISSING, "fence-missing", error, "When the host fails, its VMs wait for 'hvcluster fence confirm'.") \
 	X(FENCE_STORAGE_ONLY, "fence-storage-only", warning, "A fenced host's guests keep their network and their other disks, and so may run twice.") \
+	X(FENCE_SLOW, "fence-slow", warning, "If the two hosts lose contact, both can be switched off.") \
 	X(FENCE_UNVERIFIED, "fence-unverified", error, "A device counts only after it has seen its host on.") \
 	X(FENCE_WRONG, "fence-wrong-host", error, "The device would power off another machine, so it proves nothing.") \
 	X(FENCE_FAILS, "fence-test-failed", error, "Fencing may fail, and the host's VMs then stay down.") \

@@ -144,6 +144,10 @@ Test(view_check, fence_devices)
 	d.said = SAID_ON;
 	cr_expect(strstr(finding(&s, "fence-test-failed"), "from host2"));
 	cr_expect(strstr(finding(&s, "fence-storage-only"), "fence_scsi cuts the host off"));
+	n->fence_took_us = 2900 * HV_US_PER_MS;
+	cr_expect_str_empty(finding(&s, "fence-slow"));
+	n->fence_took_us = 7100 * HV_US_PER_MS;
+	cr_expect(strstr(finding(&s, "fence-slow"), "fence_priority_delay_ms=10000"));
 	n->n_devices = 0;
 }
 

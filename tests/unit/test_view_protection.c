@@ -4,9 +4,9 @@
 #include "clusterd/background/protection_alarm.h"
 #include "clusterd/background/protection_keeper.h"
 #include "clusterd/views/view_protection.h"
+#include "proto/nfs.h"
 #include "tests/unit/brain_rules.h"
 #include "tests/unit/forecast_child.h"
-#include "tests/unit/site_world.h"
 #include "tests/unit/site_world.h"
 #include "tests/unit/world_server.h"
 
@@ -95,6 +95,81 @@ Test(view_protection, each_vm_has_its_own_reason)
 	expect_verdict("c", "protected", "");
 	disarm(w, false);
 	expect_verdict("c", "unprotected", "disarmed");
+}
+
+static void runs_from(char *name, char *place, const char *host)
+{
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__VmAdd add = HV__VM_ADD__INIT;
+
+	add.name = name;
+	add.uuid = (char *)uuid_of(name);
+	add.xml = "<domain/>";
+	add.mem_mib = add.vcpus = 1;
+	add.storage = &place;
+	add.n_storage = 1;
+	cmd.body_case = HV__COMMAND__BODY_VM_ADD;
+	cmd.vm_add = &add;
+	command(w, &cmd);
+	vm_start(w, name, host);
+	all_succeed(w);
+	hosts_check_vms(w, 0);
+}
+
+Test(view_protection, a_fence_of_the_luns_protects_only_vms_on_luns)
+{
+	Hv__FenceAdd scsi = fence_device("san", 1);
+
+	runs_from("file", "/srv/vms", "host1");
+	runs_from("lun", "/dev/mapper/lun", "host1");
+	scsi.agent = "fence_scsi";
+	fence_add_with(w, "host1", scsi);
+	expect_verdict("file", "protected", "");
+	fence_remove(w, "host1", "bmc");
+	expect_verdict("file", "unprotected", "may run twice");
+	expect_verdict("lun", "protected", "");
+}
+
+static void host2_mounts(char *server)
+{
+	Hv__Event ev = HV__EVENT__INIT;
+	Hv__StorageShown body = HV__STORAGE_SHOWN__INIT;
+	Hv__StorageSight sight = HV__STORAGE_SIGHT__INIT, *list[] = {&sight};
+	_cleanup_free_ char *boot = hv_xstrdup(node(w, 2)->boot_id);
+
+	sight.place = "/srv/vms";
+	sight.marker = 42;
+	sight.remote = true;
+	sight.nfs_state = NFS_READY;
+	sight.nfs_server = server;
+	sight.nfs_client = "two";
+	body.boot_id = boot;
+	body.sights = list;
+	body.n_sights = 1;
+	ev.body_case = HV__EVENT__BODY_STORAGE_SHOWN;
+	ev.storage_shown = &body;
+	step(w, &ev, 2);
+}
+
+Test(view_protection, a_vm_on_nfs_that_a_host_serves_is_not_protected)
+{
+	runs_from("file", "/srv/vms", "host1");
+	text_set(&((struct node *)node(w, 3))->setup.addresses, "10.0.0.3 fd00::3");
+	((struct node *)node(w, 3))->configured = true;
+	host2_mounts("10.0.0.30:2049/4.2");
+	expect_verdict("file", "protected", "");
+	host2_mounts("10.0.0.3:2049/4.2");
+	expect_verdict("file", "unprotected", "one of the hosts serves");
+	host2_mounts("[fd00::3]:2049/4.1");
+	expect_verdict("file", "unprotected", "one of the hosts serves");
+	expect_verdict("a", "protected", "");
+}
+
+Test(view_protection, status_warns_while_the_quorum_is_ignored)
+{
+	must_lack(ask("status")->out, "run twice");
+	set(w, "quorum_loss", "ignore");
+	must_have(ask("status")->out, "quorum_loss=ignore");
 }
 
 Test(view_protection, no_vm_is_called_protected_before_that_is_known)
