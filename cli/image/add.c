@@ -175,6 +175,11 @@ enum hv_rc cmd_image_add(struct cli *cli)
 	if (rc == HV_OK)
 		rc = dry_run_is_on() ? image_store_try(cli, &image)
 				     : image_store(cli, &image, &sha256);
+	if (rc == HV_OK && strcmp(image.source, "-") == 0 && !cli->options.checksum &&
+	    !cli->options.image_size)
+		cli_notice(cli, NOTICE_IMAGE_DOUBT,
+			   "the image may be incomplete, because a pipe that breaks looks like one "
+			   "that ends: " OPT("--checksum") " or " OPT("--size") " would tell");
 	if (rc == HV_OK)
 		show_added(cli, &place, &image, sha256.hex);
 	return rc;

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* hvcluster quorum device add, remove: a witness breaks ties between the hosts. */
+#include "base/text.h"
 #include "cli/dry_run.h"
 #include "cli/members/setting_up.h"
 #include "cli/host/zones.h"
 #include "cli/output/notice.h"
+#include "cli/query.h"
 #include "pki/nodes.h"
 #include "setup/host.h"
 #include "setup/witness.h"
@@ -70,6 +72,27 @@ static enum hv_rc check_cluster(struct cli *cli, const struct ring_conf *conf, c
 	return HV_OK;
 }
 
+/* No refusal: a guest on a private network may have any address. */
+static void warn_of_own_vm(struct cli *cli, const char *witness)
+{
+	const struct host_query query = {HV_QUERY_ADDRESSES, .all = true, .quiet = true};
+	_cleanup_replies_ struct host_replies r = {0};
+
+	if (cli_query(cli, &query, &r) != HV_OK)
+		return;
+	for (size_t i = 0; i < r.count; i++) {
+		const Hv__HostAddresses *all = r.at[i].body;
+
+		for (size_t k = 0; all && k < all->n_vms; k++)
+			if (texts_have(all->vms[k]->addresses, all->vms[k]->n_addresses, witness))
+				cli_notice(
+				    cli, NOTICE_PROTECTION_LOST,
+				    "a VM on %s has the address %s. If that is the witness, it "
+				    "fails with its host, and no VM fails over",
+				    r.at[i].node, witness);
+	}
+}
+
 static enum hv_rc get_certificate(struct cli *cli, const struct ring_conf *conf,
 				  const char *witness)
 {
@@ -117,6 +140,8 @@ static enum hv_rc add(struct cli *cli)
 		rc = check_unused(cli, &conf);
 	if (rc == HV_OK)
 		rc = check_cluster(cli, &conf, witness);
+	if (rc == HV_OK)
+		warn_of_own_vm(cli, witness);
 	if (rc == HV_OK)
 		rc = dry_run_go_on(get_certificate(cli, &conf, witness));
 	return rc == HV_OK ? change(cli, witness) : rc;

@@ -74,7 +74,7 @@
 	X(RESTORE_WARNING, "restore-warning", warning, "a restore differs from the VM that was backed up") \
 	X(NEWER_STATE, "newer-state", warning, "a VM has a newer state than the one that the command takes") \
 	X(SALVAGE_LOSS, "salvage-loss", warning, "a salvage could not read all of its restore point") \
-	X(NOT_EXPORTED, "not-exported", warning, "the exported configuration lacks something") \
+	X(NOT_EXPORTED, "not-exported", warning, "the exported configuration or VM lacks something") \
 	X(NOT_APPLIED, "not-applied", warning, "a part of the applied file has no effect") \
 	X(NOT_IN_FILE, "not-in-file", note, "something that the applied file leaves out stays") \
 	X(NOT_DEFAULT, "not-default", note, "a key that the applied file leaves out is not at its default") \

@@ -63,6 +63,9 @@ enum hv_rc cmd_vm_export(struct cli *cli)
 			       "hvcluster vm import") " reads it. For another product, take the "
 						      "qcow2 disks out with tar",
 			   files->archive);
+	if (shown->vm_show->vm->snapshots)
+		cli_notice(cli, NOTICE_NOT_EXPORTED,
+			   "the file gets the VM's present state, and none of its snapshots");
 	files->tags = labels_tags_of(shown->vm_show->vm->tags, shown->vm_show->vm->n_tags);
 	message_set(&files->notes, shown->vm_show->notes);
 	task.node = shown->node; /* this host */

@@ -132,6 +132,11 @@ static enum hv_rc prepare_fence_add(const struct cluster *c, Hv__FenceAdd *add,
 	/* A host with 0.18.0 would tell a waiting device to reboot, which these agents refuse. */
 	if (!gate_open(c, GATE_DISK_WITNESS) && fence_agent_cuts_storage(add->agent))
 		add->waited = false;
+	if (strcmp(add->agent, "fence_sbd") == 0)
+		command_plan_warn(
+		    plan, hv_xasprintf("this device is a false proof whenever sbd does not run on "
+				       "%s, which the cluster does not check: monitor that service",
+				       add->node));
 	set_secrets_apart(add);
 	return HV_OK;
 }
@@ -162,12 +167,32 @@ static enum hv_rc prepare_node_resume(const struct cluster *c, const Hv__NodeRes
 	return HV_OK;
 }
 
+static char *arm_warning(const struct cluster *c)
+{
+	_cleanup_buffer_ struct buffer lost = {0};
+
+	for (size_t i = 0; i < cluster_node_count(c); i++) {
+		const struct node *n = cluster_node_at(c, i);
+
+		if (n->state == NODE_LOST && (n->owned.count || n->barrier))
+			buffer_join(&lost, ", ", "%s", n->name);
+	}
+	if (!lost.len)
+		return NULL;
+	return hv_xasprintf(
+	    "lost hosts are fenced now, also if they are only cut off and still run "
+	    "VMs: %s",
+	    lost.data);
+}
+
 /* A disarmed cluster fences nobody, so its barrier would never be lifted. */
 static enum hv_rc prepare_arm(const struct cluster *c, const Hv__Arm *arm,
 			      struct command_plan *plan)
 {
 	if (!arm->disarm && cluster_barrier(c) && gate_open(c, GATE_ARM_AT_BARRIER))
 		plan->type = RL_FENCE;
+	if (!arm->disarm && cluster_arm(c) != ARMED)
+		command_plan_warn(plan, arm_warning(c));
 	return HV_OK;
 }
 

@@ -238,6 +238,9 @@ enum hv_rc prepare_replica_add(const struct cluster *c, const Hv__ReplicaAdd *ad
 	if (!vm || vm_replica(vm) || !cluster_peer_site(c, add->site))
 		return HV_OK;
 	command_plan_warn(plan, vm_devices_site_warning(vm, NULL));
+	if (vm->snapshots.n_items)
+		command_plan_warn(plan, hv_xstrdup("the VM's snapshots are not replicated, so the "
+						   "other site lacks them after a failover"));
 	return check_settings(c, vm, add->settings ? add->settings : &none, true, plan);
 }
 

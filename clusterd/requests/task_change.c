@@ -83,6 +83,27 @@ static char *detached_overlay(const struct vm *vm, const char *old_xml, const ch
 	return NULL;
 }
 
+/* An edit from an old file may name the disk that a move has left behind. */
+static char *exchanged_disk(const char *old_xml, const char *xml)
+{
+	_cleanup_kept_ struct kept_list before = {0};
+	_cleanup_kept_ struct kept_list after = {0};
+
+	kept_read(old_xml, strlen(old_xml), &before);
+	kept_read(xml, strlen(xml), &after);
+	for (const struct kept *old = before.at; old < before.at + before.count; old++) {
+		if (old->kind != KEPT_DISK || old->use == KEPT_READ_ONLY ||
+		    kept_has_like(&after, old))
+			continue;
+		for (const struct kept *k = after.at; k < after.at + after.count; k++)
+			if (k->kind == KEPT_DISK && strcmp(k->target, old->target) == 0)
+				return hv_xasprintf("disk %s becomes %.200s. What the guest has "
+						    "written so far is in %.200s",
+						    k->target, k->name, old->name);
+	}
+	return NULL;
+}
+
 static void hint_at(const Hv__VmChange *change, const char *vm, struct command_plan *plan)
 {
 	if (strncmp(change->verb, "vm ", 3) == 0)
@@ -151,6 +172,8 @@ static void warn_of_change(const struct cluster *c, const struct vm *vm, const H
 		    plan, project_limits_warning(c, cluster_project(c, vm->project), change->xml));
 	command_plan_warn(plan, pages_warning(c, vm, change));
 	command_plan_warn(plan, change_firmware_warning(xml, change->xml));
+	if (strcmp(change->verb, "vm edit") == 0)
+		command_plan_warn(plan, exchanged_disk(xml, change->xml));
 	if (strcmp(change->verb, "disk remove") == 0)
 		command_plan_warn(plan, detached_overlay(vm, xml, change->xml));
 }

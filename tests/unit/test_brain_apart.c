@@ -457,6 +457,24 @@ Test(apart, behind_a_barrier_a_refused_confirmation_lifts_nothing_and_fence_host
 	assert_node(w, 2, NODE_FENCING);
 }
 
+Test(apart, arming_names_the_hosts_that_it_will_fence)
+{
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__Arm arm = HV__ARM__INIT;
+
+	w = world_with_web1(3, 3);
+	disarm(w, false);
+	cmd.body_case = HV__COMMAND__BODY_ARM;
+	cmd.arm = &arm;
+	for (int is_lost = 0; is_lost < 2; is_lost++) {
+		_cleanup_(command_plan_done) struct command_plan plan = {0};
+
+		cr_assert_eq(command_prepare(w->c, &cmd, &plan), HV_OK);
+		cr_assert_eq(plan.warning && strstr(plan.warning, "VMs: host3"), is_lost);
+		view(w, "12", "", false);
+	}
+}
+
 Test(apart, grants_need_the_level_the_whole_log_and_no_barrier)
 {
 	static const struct nodelist list = {

@@ -154,6 +154,45 @@ Test(command, a_change_leaves_the_attributes_what_they_need)
 	}
 }
 
+#define VDA(file)                                                                                  \
+	"<disk type='file' device='disk'><driver name='qemu' type='raw'/><source file='" file      \
+	"'/><target dev='vda' bus='virtio'/></disk>"
+
+Test(command, an_edit_that_gives_a_disk_another_file_is_a_warning)
+{
+	const char *const edited[] = {WEB1(VDA("/srv/now.img") CHANNEL), WEB1(VDA("/srv/old.img"))};
+
+	for (size_t i = 0; i < ARRAY_SIZE(edited); i++) {
+		_cleanup_small_ struct small s = small_online();
+		_cleanup_message_ Hv__VmChange *asked = MESSAGE_NEW(vm_change);
+		_cleanup_message_ Hv__VmTask *task = MESSAGE_NEW(vm_task);
+		_cleanup_(command_plan_done) struct command_plan plan = {0};
+
+		add_xml(&s, WEB1(VDA("/srv/now.img")));
+		message_set(&asked->verb, "vm edit");
+		message_set(&asked->xml, edited[i]);
+		message_set(&task->name, "web1");
+		task->data = message_pack(&asked->base);
+		cr_assert_eq(prepare_change(s.c, task, &plan), HV_OK, "%s", plan.text);
+		cr_expect_eq(plan.warning && strstr(plan.warning, "so far is in /srv/now.img"), i);
+	}
+}
+
+Test(command, ignoring_the_quorum_is_a_warning)
+{
+	_cleanup_small_ struct small s = small_online();
+	_cleanup_(command_plan_done) struct command_plan plan = {0};
+	Hv__SettingSet body = HV__SETTING_SET__INIT;
+	Hv__Command cmd = HV__COMMAND__INIT;
+
+	body.key = "quorum_loss";
+	body.value = "ignore";
+	cmd.body_case = HV__COMMAND__BODY_SETTING_SET;
+	cmd.setting_set = &body;
+	cr_assert_eq(command_prepare(s.c, &cmd, &plan), HV_OK);
+	cr_expect(strstr(plan.warning, "run twice"));
+}
+
 /* That is the brain's to say, and the same on all nodes. */
 Test(command, a_vm_that_is_not_there_is_not_judged_here)
 {
