@@ -23,6 +23,7 @@ COMPARED = {"vm-stops", "vm-starts", "vm-moves", "vm-restarts", "vm-removed",
             "vm-leaves-job", "vm-leaves-rule", "vm-leaves-group", "vm-leaves-project"}
 SECRET = re.compile(r"hvt_[0-9a-f]{16}|hvcluster join |\"(password|token)\": *\"[^\"]")
 ALWAYS_WRITTEN = re.compile(r"\.log$|^\.hvcluster-probe-host\d$")  # by guests, and by the hosts' checks of a storage
+FORESEEABLE = {6, 24}  # a step on a host may fail, but a dry run must know of its refusals and limits (proto/rc.h)
 SETUP_EVERY = 40
 Effect = tuple[str, str, str]  # kind, VM, object
 
@@ -141,8 +142,8 @@ class Law:
         self.faults.append(f"{' '.join(words)}: {text}")
         print("BREACH", self.faults[-1], flush=True)
 
-    def failed_ops(self) -> set[int]:
-        return {op["id"] for op in self.cluster.json("op", "list", "--all")["ops"] if op["state"] == "failed"}
+    def failed_ops(self) -> set[tuple[int, int]]:
+        return {(op["id"], op["rc"]) for op in self.cluster.json("op", "list", "--all")["ops"] if op["state"] == "failed"}
 
     def check(self, row: str, words: list[str], is_real: bool = True) -> None:
         status, answer = self.dry_run(words)
@@ -156,7 +157,8 @@ class Law:
         self.counts["refused"] += bool(status and done.returncode)
         if status == 0 or status != done.returncode or "would_change" in answer:
             self.cluster.wait_settled()
-        on_host = status == 0 and bool(self.failed_ops() - failed)
+        codes = {rc for _, rc in self.failed_ops() - failed} if status == 0 else set()
+        on_host = bool(codes) and (row in PLANS or not codes & FORESEEABLE)
         self.counts["with a failed operation"] += on_host
         if status != done.returncode and not on_host and (row not in PLANS or "would_change" in answer):
             self.fault(words, f"the dry run ends with {status}, the command with {done.returncode}: {done.stderr}")

@@ -49,7 +49,7 @@ LINES = {
     "vm backup": "{disk} --target {target}", "vm restore": "d --as {new} --target {target}",
     "vm lock": "{run} audit", "vm unlock": "{run}", "tag add": "{run} {tag}; {disk} {tag}", "tag remove": "{run} {tag}; --all {tag}",
     "disk add": "{disk} 8M; d 8M bus=x", "disk attach": "{disk} /srv/vms/nosuch.qcow2", "disk set": "{disk} vda iops=100; d vdz iops=100",
-    "disk resize": "{disk} vda +1M; d vdz 9M", "disk move": "{disk} vda {storage}", "disk remove": "{disk} vdb --delete --yes",
+    "disk resize": "{disk} vda +1M; d vdz 9M; {disk} vda 4K", "disk move": "{disk} vda {storage}", "disk remove": "{disk} vdb --delete --yes",
     "nic add": "{disk} lan", "nic set": "{disk} 1 guard=mac; {disk} 1 link=down", "nic remove": "{disk} 2",
     "media insert": "{disk} more:x.iso", "media eject": "{disk}",
     "storage add": "other /srv/vms/other; more /srv/vms/other; x relative", "storage set": "{storage} --hosts host1,host2",
