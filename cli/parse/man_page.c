@@ -112,6 +112,8 @@ static void put_command(const struct command *c)
 		puts(".RS");
 		put_keys(c->keys);
 		puts(".RE");
+	} else if (c->details && text_ends(c->details, "KEY is one of:")) {
+		puts("the keys of the section SETTINGS, or for a VM of ATTRIBUTES OF A VM.");
 	}
 	if (c->options)
 		put_options(c->options);

@@ -54,8 +54,7 @@ COMMAND("", "upgrade", "", "which host runs which release, and what the upgrade 
 	"clusterd; after 'make install' run 'hvcluster upgrade restart'.",
 	0, 0, OPTIONS(SHOWS), SENDS_REQUEST(UPGRADE), cmd_upgrade, ANSWER(upgrade_response))
 COMMAND("upgrade", "restart", "", "restart this host's clusterd with the installed release; VMs go on running",
-	"From release 0.1.0 on: 'hvcluster disarm' before the first host, 'hvcluster arm' after the last, because\n"
-	"0.1.0 does not work together with later releases. Later releases are upgraded host by host.\n"
+	"Upgrade host by host. Only release 0.1.0 needs 'hvcluster disarm' before the first host, and 'hvcluster arm' after the last.\n"
 	"It refuses on the only member, if that would not come back as the cluster.",
 	0, 0, NULL, LOCAL_ROOT, cmd_upgrade_restart)
 COMMAND("upgrade", "finish", "", "end an upgrade: what is new is used from now on, and no host can go back",

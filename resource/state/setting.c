@@ -120,8 +120,8 @@ static const struct setting table[] = {
 	   "time limit of a live migration, a save or a restore; if not set, only 30 minutes "
 	   "without progress end it"),
     {{"network_outage_s", "0",
-      "how long the network may fail without a host being reset or fenced; each failover begins "
-      "that much later: 0 to 120"},
+      "how long the network may fail without a host being reset or fenced; a failover by "
+      "watchdog, or between two hosts, begins that much later: 0 to 120"},
      {.max = TIMING_OUTAGE_MAX_S, .level = 18}},
     {{"nfs_lock_release", "on",
       "an NFS server is told to drop the locks of a host that is proven off, so that its VMs need "
