@@ -61,7 +61,7 @@ enum hv_rc loss_of_trash(struct cli *cli, struct loss *loss)
 	return rc;
 }
 
-static void tell_deletion(Hv__TrashEntry *e)
+void trash_foresee_deletion(Hv__TrashEntry *e, bool is_asked)
 {
 	_cleanup_free_ char *what = trash_entry_words(e);
 	_cleanup_free_ char *detail = hv_xasprintf("entry %s of the trash, with %s (%s)", e->id,
@@ -69,7 +69,7 @@ static void tell_deletion(Hv__TrashEntry *e)
 	Hv__Effect effect = HV__EFFECT__INIT;
 
 	effect.kind = (char *)effect_kind_info(EFFECT_DATA_DELETED)->code;
-	effect.asked = true;
+	effect.asked = is_asked;
 	effect.vms = &e->vm;
 	effect.n_vms = 1;
 	effect.detail = detail;
@@ -88,7 +88,7 @@ static enum hv_rc delete_entry(struct cli *cli, Hv__TrashEntry *e, Hv__TrashList
 			return HV_OK;
 	rc = trash_entry_ask(cli, HV_QUERY_TRASH_EMPTY, e, &replies);
 	if (rc == HV_TRIED)
-		tell_deletion(e);
+		trash_foresee_deletion(e, true);
 	gone = rc == HV_OK ? replies.at[0].body : NULL;
 	for (size_t i = 0; gone && i < gone->n_entries; i++) {
 		const Hv__TrashEntry *one = gone->entries[i];

@@ -94,7 +94,48 @@ static void tell_other_ways(struct cli *cli, const Hv__TrashEntry *e, const Hv__
 			   plan->name);
 }
 
-static enum hv_rc restore_vm(struct cli *cli, Hv__TrashEntry *e)
+static bool loses_base(const Hv__TrashEntry *e, const Hv__TrashReturn *back)
+{
+	for (size_t i = 0; strcmp(e->id, back->id) != 0 && i < back->n_moves; i++) {
+		const Hv__TrashMove *move = back->moves[i];
+
+		if (*move->to && !move->copies && texts_have(e->bases, e->n_bases, move->from))
+			return true;
+	}
+	return false;
+}
+
+/* Other entries wait for their bases at the former paths, and are deleted if those get new ones. */
+static enum hv_rc check_dependents(struct cli *cli, const Hv__TrashList *all,
+				   const Hv__VmPlan *plan)
+{
+	_cleanup_message_ Hv__TrashReturn *back =
+	    message_unpack(&hv__trash_return__descriptor, plan->files->from_trash);
+
+	for (size_t i = 0; back && i < all->n_entries; i++) {
+		Hv__TrashEntry *e = all->entries[i];
+
+		if (!loses_base(e, back))
+			continue;
+		if (strcmp(e->kind, TRASH_VM) == 0 && !cli->options.yes)
+			return cli_fail(
+			    cli, HV_REFUSED,
+			    "remove the VM that has taken this one's place" OR_ELSE SAME_WITH(
+				"--yes"),
+			    "the disks would come back under new names, and so the removed "
+			    "VM " SUBJECT
+			    ", which lies on them, would be deleted for good (entry %s)",
+			    e->vm, e->id);
+		cli_notice(cli, NOTICE_DROPPED,
+			   "entry %s of VM %s lies on these disks, and goes from the trash because "
+			   "they get new names",
+			   e->id, e->vm);
+		trash_foresee_deletion(e, false);
+	}
+	return HV_OK;
+}
+
+static enum hv_rc restore_vm(struct cli *cli, const Hv__TrashList *all, Hv__TrashEntry *e)
 {
 	_cleanup_free_ char *summary = hv_xasprintf("restore from entry %s of the trash", e->id);
 	_cleanup_replies_ struct host_replies replies = {0};
@@ -104,6 +145,8 @@ static enum hv_rc restore_vm(struct cli *cli, Hv__TrashEntry *e)
 	Hv__VmTask task = HV__VM_TASK__INIT;
 	Hv__VmAdd add = HV__VM_ADD__INIT;
 
+	if (rc == HV_OK)
+		rc = check_dependents(cli, all, answer->plan);
 	if (rc != HV_OK)
 		return rc;
 	rc = labels_for_new_vm(cli, answer->plan->tags, answer->plan->notes, &labels, &add);
@@ -329,7 +372,7 @@ enum hv_rc cmd_trash_restore(struct cli *cli)
 	if (rc == HV_OK && cli->options.swap)
 		rc = swap(cli, e);
 	else if (rc == HV_OK)
-		rc = home.vm ? restore_disk(cli, e, &home) : restore_vm(cli, e);
+		rc = home.vm ? restore_disk(cli, e, &home) : restore_vm(cli, view.list, e);
 	json_decref(steal_ptr(cli->json_extra));
 	return rc;
 }

@@ -28,6 +28,8 @@ enum hv_rc trash_need_one_vm(struct cli *cli, const struct trash_view *view, con
 enum hv_rc trash_fail_missing(struct cli *cli, const struct trash_view *view, const char *word);
 /* "disk vdb", "VM with 2 snapshots". Malloc'ed. */
 char *trash_entry_words(const Hv__TrashEntry *entry);
+/* In a dry run, adds its deletion to the effects. */
+void trash_foresee_deletion(Hv__TrashEntry *entry, bool is_asked);
 /* Asks the entry's host, with --as and --force. */
 enum hv_rc trash_entry_ask(struct cli *cli, enum query_number kind, Hv__TrashEntry *entry,
 			   struct host_replies *ret);

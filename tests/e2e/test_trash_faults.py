@@ -10,6 +10,7 @@ import pytest
 from api import Api
 from backups import Backups, write
 from labkit import PATIENCE, wait_until
+from new_vms import prepare
 from local_disks import files, on_host, refused
 from moved_disks import sources
 from test_host_replica import bring_back, cut, old_disks, replicated, wait_round
@@ -234,3 +235,24 @@ def test_an_ended_copy_and_discarded_old_disks_come_back(lab, cluster):
     run(cluster, "replica add db host1 --wait", "vm stop db --force --wait")
     run(cluster, *(f"vm remove {name} --delete-disks --purge --yes --wait" for name in ("db", "old", "copy")))
     assert not entries(cluster) and not [file for host in lab.hosts for file in files(lab, host, with_trash=True) if "qcow2" in str(file)]
+
+
+@pytest.mark.hosts(1)
+def test_an_undo_with_new_paths_deletes_no_removed_clone_unasked(lab, cluster):
+    prepare(lab, cluster)
+    cluster.run("vm", "create", "gold", "--memory", "32M", "--disk", "4M", "--stopped", "--wait")
+    cluster.run("vm", "template", "gold", "--wait")
+    cluster.run("vm", "clone", "gold", "web", "--wait")
+    cluster.run("vm", "stop", "web", "--force", "--wait")
+    (lab.shared / "twin.xml").write_text(f"<domain type='kvm'><name>twin</name><uuid>{cluster.vms()['gold']['uuid']}</uuid>"
+                                         "<memory>32768</memory><os><type>hvm</type></os></domain>")
+    for name in "web", "gold":
+        cluster.run("vm", "remove", name, "--delete-disks", "--yes", "--wait")
+    cluster.run("vm", "add", "/srv/vms/twin.xml", "--stopped")
+    done = cluster.run("trash", "restore", "gold", check=False)
+    assert done.returncode == 4 and "VM 'web'" in done.stderr and "deleted for good" in done.stderr
+    tried = cluster.json("trash", "restore", "gold", "--yes", "--dry-run")
+    assert ("data-deleted", ["web"]) in [(it["kind"], it["vms"]) for it in tried["effects"]]
+    cluster.run("vm", "remove", "twin", "--wait")
+    for name in "gold", "web":
+        cluster.run("trash", "restore", name)
