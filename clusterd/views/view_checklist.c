@@ -93,9 +93,15 @@ static bool always(const struct view *v _unused_)
 	return true;
 }
 
+/* One that has only failed so far is none. */
 static bool lacks_receiver(const struct view *v)
 {
-	return !cluster_alerts(v->c)->n_programs;
+	const struct alerts *all = cluster_alerts(v->c);
+
+	for (size_t i = 0; i < all->n_programs; i++)
+		if (all->programs[i].delivered || !all->programs[i].errors)
+			return false;
+	return true;
 }
 
 static bool lacks_page(const struct view *v)

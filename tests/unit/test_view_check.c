@@ -2,6 +2,7 @@
 /* clusterd's part of `hvcluster check`. */
 #include "proto/message.h"
 #include "resource/forecast/protection.h"
+#include "resource/state/alert.h"
 #include "tests/unit/node_list_world.h"
 #include "tests/unit/small_view.h"
 
@@ -69,6 +70,7 @@ Test(view_check, a_step_of_the_checklist_is_open_until_it_is_taken)
 {
 	_cleanup_small_ struct small s = small_online();
 	struct node *n = (struct node *)cluster_node(s.c, 1);
+	struct alerts *alerts = (struct alerts *)cluster_alerts(s.c);
 
 	cr_expect_str_eq(open_steps(&s),
 			 "storage fence-device,host1,host2 witness drill,host1,host2 first-vm "
@@ -78,6 +80,14 @@ Test(view_check, a_step_of_the_checklist_is_open_until_it_is_taken)
 	((struct vm *)cluster_vm_at(s.c, 0))->backup.test.outcome = HV__BOOT_TEST__OUTCOME__PASSED;
 	cr_expect(strstr(open_steps(&s), " drill,host2 backup-target backup-job safe-copy "), "%s",
 		  open_steps(&s));
+
+	alerts->programs[alerts->n_programs++] = (struct alert_program){.name = "mail"};
+	cr_expect_null(strstr(open_steps(&s), "alerts"));
+	alerts->programs[0].errors = 1;
+	cr_expect(strstr(open_steps(&s), "alerts"));
+	alerts->programs[0].delivered = 1;
+	cr_expect_null(strstr(open_steps(&s), "alerts"));
+	alerts->n_programs = 0;
 }
 
 Test(view_check, one_vm_more_than_a_single_host_holds)
