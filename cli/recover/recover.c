@@ -185,6 +185,10 @@ static enum hv_rc report(const struct recovery *r)
 	}
 	if (r->carried_out && !cli->options.json)
 		recovery_show_losses(r);
+	if (r->carried_out && r->source->target)
+		cli_notice(cli, NOTICE_RESTORE_PLAN,
+			   "status and metrics count a VM's former restore points again after its "
+			   "next backup; " QUOTED_CMD("hvcluster backups list") " has them now");
 	if (names.len)
 		cli_notice(cli, NOTICE_PARTLY_DONE,
 			   "these VMs are not back, or do not run as before: %s", names.data);
