@@ -21,6 +21,14 @@ static bool is_chosen(const struct cli *cli, const Hv__TrashEntry *e)
 	return chosen;
 }
 
+static bool goes_with_base(const struct cli *cli, const Hv__TrashList *all, const Hv__TrashEntry *e)
+{
+	for (size_t i = 0; !is_chosen(cli, e) && i < all->n_entries; i++)
+		if (strcmp(all->entries[i]->id, e->base_entry) == 0)
+			return is_chosen(cli, all->entries[i]);
+	return false;
+}
+
 static enum hv_rc read_chosen(struct cli *cli, struct trash_view *view)
 {
 	enum hv_rc rc;
@@ -50,7 +58,7 @@ enum hv_rc loss_of_trash(struct cli *cli, struct loss *loss)
 		const Hv__TrashEntry *e = view.list->entries[i];
 		_cleanup_free_ char *what = trash_entry_words(e);
 
-		if (!is_chosen(cli, e))
+		if (!is_chosen(cli, e) && !goes_with_base(cli, view.list, e))
 			continue;
 		if (!loss->text) {
 			loss_add(loss, "These will be deleted for good:");
@@ -125,6 +133,9 @@ enum hv_rc cmd_trash_empty(struct cli *cli)
 		cli_notice(cli, NOTICE_INCOMPLETE, "entries may be left: %s",
 			   view.list->unreadable[i]);
 	}
+	for (size_t i = 0; i < view.list->n_entries; i++)
+		if (goes_with_base(cli, view.list, view.list->entries[i]))
+			trash_foresee_deletion(view.list->entries[i], false);
 	if (dry_run_is_on())
 		return HV_OK;
 	if (cli->options.json)

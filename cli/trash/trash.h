@@ -42,7 +42,7 @@ void trash_warn_of_migration(struct cli *cli, const char *vm);
 void trash_warn_of_host_drain(struct cli *cli, const char *host);
 /* Of the VM's reverted states with this disk, or with NULL of all. `when` ends the sentence: "when its disk moves". */
 void trash_warn_of_base(struct cli *cli, const char *vm, const char *disk, const char *when);
-/* Of the removed thin clones of a template that becomes a VM again. */
+/* Of the removed thin clones of a template that becomes a VM again, or is deleted for good. */
 void trash_warn_of_clones(struct cli *cli, const char *template);
 void trash_warn_of_drain(struct cli *cli, const char *storage);
 /* Tells how to turn on a trash that is off. */

@@ -52,6 +52,8 @@ enum hv_rc loss_of_vm(struct cli *cli, struct loss *loss)
 	rc = ask_about_vm(cli, HV__CONTROL_REQUEST__BODY_DISK_LIST, &r);
 	if (rc != HV_OK)
 		return rc;
+	if (cli->options.purge)
+		trash_warn_of_clones(cli, cli->args[0]);
 	loss->word = cli->args[0];
 	loss_add(loss,
 		 "VM %s is removed. Its own files are %s, with all data on them:", cli->args[0],

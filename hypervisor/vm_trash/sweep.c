@@ -216,6 +216,15 @@ static void list_bases(const Hv__TrashPart *part, Hv__TrashEntry *e)
 	}
 }
 
+/* Returns the entry's problem, or NULL. */
+static char *note_bases(const Hv__TrashPart *part, Hv__TrashEntry *e)
+{
+	const struct base_fault fault = bases_check(part, NULL, 0);
+
+	message_set(&e->base_entry, fault.entry);
+	return bases_problem(fault);
+}
+
 Hv__TrashList *trash_show(const Hv__TrashJob *job)
 {
 	_cleanup_message_ Hv__TrashParts *all = trash_list(job->place);
@@ -238,7 +247,7 @@ Hv__TrashList *trash_show(const Hv__TrashJob *job)
 		if (part->state == TRASH_STATE(HELD))
 			problem = hv_xstrdup("it is being restored");
 		else if (part->entry->n_places == 1 && storage_at_has(part->place, CAN_FOLDERS))
-			problem = bases_problem(bases_check(part, NULL, 0));
+			problem = note_bases(part, list->entries[list->n_entries - 1]);
 		if (problem)
 			message_set(&list->entries[list->n_entries - 1]->problem, problem);
 	}

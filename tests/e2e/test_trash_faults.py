@@ -253,6 +253,9 @@ def test_an_undo_with_new_paths_deletes_no_removed_clone_unasked(lab, cluster):
     assert done.returncode == 4 and "VM 'web'" in done.stderr and "deleted for good" in done.stderr
     tried = cluster.json("trash", "restore", "gold", "--yes", "--dry-run")
     assert ("data-deleted", ["web"]) in [(it["kind"], it["vms"]) for it in tried["effects"]]
+    tried = cluster.json("trash", "empty", "gold", "--dry-run")
+    assert [(it["vms"], it["asked"]) for it in tried["effects"]] == [(["gold"], True), (["web"], False)]
     cluster.run("vm", "remove", "twin", "--wait")
-    for name in "gold", "web":
-        cluster.run("trash", "restore", name)
+    cluster.run("trash", "restore", "gold")
+    assert "of VM web lies on this template" in cluster.run("vm", "remove", "gold", "--delete-disks", "--purge", "--dry-run").stderr
+    cluster.run("trash", "restore", "web")
