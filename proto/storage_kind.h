@@ -29,6 +29,7 @@ enum storage_ability {
 	NEEDS_KEY = 1 << 9,
 	CAN_COPIES = 1 << 14,  /* it may keep replicas' copies, and a folder may keep backups */
 	NEEDS_HOLDS = 1 << 15, /* it has no locks, so the log has them (resource/state/lun.h) */
+	MAY_BE_LUN = 1 << 16,  /* so a fence device that cuts off a SAN may stop a host's writes */
 };
 #define AS_FOLDER (CAN_MAKE | CAN_FOLDERS | CAN_SMALL_FILES)
 
@@ -37,13 +38,13 @@ enum storage_ability {
 #define STORAGE_KINDS(X) \
 	/*NAME    name      title                prefix   abilities */ \
 	X(FOLDER, "folder", "a folder",          "",      CAN_SHARE | AS_FOLDER | CAN_COPIES) \
-	X(DEVICE, "device", "a block device",    "/dev/", CAN_SHARE) \
-	X(POOL,   "pool",   "a pool of libvirt", HV_POOL, CAN_SHARE) \
+	X(DEVICE, "device", "a block device",    "/dev/", CAN_SHARE | MAY_BE_LUN) \
+	X(POOL,   "pool",   "a pool of libvirt", HV_POOL, CAN_SHARE | MAY_BE_LUN) \
 	X(NFS,    "nfs",    "NFS",               "",      CAN_SHARE | AS_FOLDER | CAN_COPIES | NEEDS_MOUNT) \
 	X(RBD,    "rbd",    "Ceph",              HV_RBD,  CAN_SHARE | CAN_MAKE | CAN_SNAPSHOT | CAN_CLONE | CAN_TRACK | \
 	                                                  CAN_SMALL_FILES | CAN_COPIES | NEEDS_OPEN | NEEDS_KEY) \
 	X(LOCAL,  "local",  "a local storage",   "",      AS_FOLDER | CAN_COPIES) \
-	X(LVM,    "lvm",    "a shared LUN",      "",      CAN_SHARE | AS_FOLDER | NEEDS_MOUNT | NEEDS_HOLDS)
+	X(LVM,    "lvm",    "a shared LUN",      "",      CAN_SHARE | AS_FOLDER | NEEDS_MOUNT | NEEDS_HOLDS | MAY_BE_LUN)
 /* clang-format on */
 
 enum storage_kind {

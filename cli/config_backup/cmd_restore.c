@@ -16,6 +16,8 @@
 #include "cli/members/setting_up.h"
 #include "cli/snapshot.h"
 #include "cli/vm/write_check.h"
+#include "cli/recover/plan.h"
+#include "proto/message.h"
 #include "resource/state/level.h"
 #include "resource/state/login_factor.h"
 
@@ -323,6 +325,36 @@ static void name_other_command(struct cli *cli, const Hv__Backup *b, const struc
 			   word, word);
 }
 
+static bool has_place(const Hv__VmRecord *list, const char *folder)
+{
+	for (size_t i = 0; i < list->n_storages; i++)
+		if (storage_lies_in(folder, list->storages[i]->place))
+			return true;
+	return false;
+}
+
+/* The result only holds a list. A backup lacks the storages that came with their VMs. */
+static Hv__VmRecord *saved_places(const Hv__Backup *saved)
+{
+	Hv__VmRecord *list = MESSAGE_NEW(vm_record);
+
+	for (size_t i = 0; i < saved->n_commands; i++) {
+		const Hv__Command *cmd = saved->commands[i];
+		const char *xml =
+		    cmd->body_case == HV__COMMAND__BODY_VM_ADD ? cmd->vm_add->xml : NULL;
+
+		if (cmd->body_case == HV__COMMAND__BODY_STORAGE_ADD)
+			MESSAGE_APPEND(list, storages, message_copy(&cmd->storage_add->base));
+		for (char *folder; xml && (folder = restore_next_folder(&xml)); free(folder))
+			if (*folder && !has_place(list, folder))
+				MESSAGE_APPEND(list, storages,
+					       recovery_bare_folder(storage_is_vm_folder(folder)
+									? path_parent(folder)
+									: hv_xstrdup(folder)));
+	}
+	return list;
+}
+
 static void hold_start(void *plan, const struct found_state *newer)
 {
 	if (newer->found)
@@ -332,6 +364,7 @@ static void hold_start(void *plan, const struct found_state *newer)
 static void tell_newer(struct cli *cli, const Hv__Backup *b, struct restore_plan *plan)
 {
 	_cleanup_free_ struct found_state *taken = hv_xcalloc(plan->n_steps + 1, sizeof(*taken));
+	_cleanup_message_ Hv__VmRecord *places = saved_places(b);
 	size_t count = 0;
 
 	for (const struct restore_step *s = plan->steps; s && s < plan->steps + plan->n_steps;
@@ -342,7 +375,9 @@ static void tell_newer(struct cli *cli, const Hv__Backup *b, struct restore_plan
 		taken[count] = state_of_saved(b);
 		taken[count++].uuid = s->command->vm_add->uuid;
 	}
-	newer_tell_all(cli, taken, count, &(struct newer_saved){b, hold_start, plan});
+	newer_tell_all(
+	    cli, taken, count,
+	    &(struct newer_saved){places->storages, places->n_storages, hold_start, plan});
 }
 
 enum hv_rc cmd_restore(struct cli *cli)

@@ -123,16 +123,6 @@ static void plan_storage(struct asking *a, const Hv__StorageItem *s)
 		add_silent(a->all, s->place, NULL, why);
 }
 
-/* The folder may be shared or local, so each host searches it. */
-Hv__StorageAdd *record_search_folder(char *folder)
-{
-	Hv__StorageAdd *add = MESSAGE_NEW(storage_add);
-
-	add->place = folder;
-	add->kind = hv_xstrdup(storage_kind_name(STORAGE_KIND_LOCAL));
-	return add;
-}
-
 static void plan_further(struct asking *a, const Hv__StorageAdd *s,
 			 const Hv__StatusResponse *status)
 {

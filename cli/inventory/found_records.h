@@ -26,9 +26,6 @@ struct record_search {
 	uint32_t timeout_ms; /* for each host that is asked; 0: as long as the query may take */
 };
 
-/* A folder that is no storage, as one to search. Takes `folder`. */
-Hv__StorageAdd *record_search_folder(char *folder);
-
 struct found_record {
 	Hv__FoundRecord *found;
 	char *host; /* that has read it */

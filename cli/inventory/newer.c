@@ -2,10 +2,7 @@
 #include "cli/inventory/newer.h"
 
 #include "base/text.h"
-#include "cli/config_backup/restore_replica.h"
 #include "cli/output/format.h"
-#include "proto/message.h"
-#include "proto/storage_kind.h"
 #include "proto/trash_kind.h"
 
 static bool is_one_disk(const struct found_state *s)
@@ -42,40 +39,9 @@ static bool competes(const struct inventory_vm *vm, const struct found_state *s,
 	return true;
 }
 
-static bool has_place(const Hv__VmRecord *list, const char *folder)
-{
-	for (size_t i = 0; i < list->n_storages; i++)
-		if (storage_lies_in(folder, list->storages[i]->place))
-			return true;
-	return false;
-}
-
-/* The result only holds a list. A backup lacks the storages that came with their VMs. */
-static Hv__VmRecord *saved_places(const Hv__Backup *saved)
-{
-	Hv__VmRecord *list = MESSAGE_NEW(vm_record);
-
-	for (size_t i = 0; saved && i < saved->n_commands; i++) {
-		const Hv__Command *cmd = saved->commands[i];
-		const char *xml =
-		    cmd->body_case == HV__COMMAND__BODY_VM_ADD ? cmd->vm_add->xml : NULL;
-
-		if (cmd->body_case == HV__COMMAND__BODY_STORAGE_ADD)
-			MESSAGE_APPEND(list, storages, message_copy(&cmd->storage_add->base));
-		for (char *folder; xml && (folder = restore_next_folder(&xml)); free(folder))
-			if (*folder && !has_place(list, folder))
-				MESSAGE_APPEND(list, storages,
-					       record_search_folder(storage_is_vm_folder(folder)
-									? path_parent(folder)
-									: hv_xstrdup(folder)));
-	}
-	return list;
-}
-
 void newer_tell_all(struct cli *cli, const struct found_state *taken, size_t count,
 		    const struct newer_saved *from)
 {
-	_cleanup_message_ Hv__VmRecord *places = saved_places(from ? from->backup : NULL);
 	_cleanup_free_ const char **uuids = hv_xcalloc(count + 1, sizeof(*uuids));
 	_cleanup_inventory_ struct inventory all = {.words = uuids, .n_words = count};
 
@@ -83,8 +49,8 @@ void newer_tell_all(struct cli *cli, const struct found_state *taken, size_t cou
 		return;
 	for (size_t i = 0; i < count; i++)
 		uuids[i] = taken[i].uuid;
-	all.storages = places->storages;
-	all.n_storages = places->n_storages;
+	all.storages = from ? from->storages : NULL;
+	all.n_storages = from ? from->n_storages : 0;
 	if (count == 1 && is_one_disk(taken))
 		all.skips = ~(unsigned)INVENTORY_TRASH;
 	inventory_read(cli, &all);

@@ -6,7 +6,8 @@
 #include "cli/inventory/inventory.h"
 
 struct newer_saved {
-	const Hv__Backup *backup; /* its storages are searched, too */
+	Hv__StorageAdd *const *storages; /* are searched, too */
+	size_t n_storages;
 	void (*told)(void *user, const struct found_state *newer);
 	void *user;
 };

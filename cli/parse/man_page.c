@@ -112,7 +112,8 @@ static void put_command(const struct command *c)
 		puts(".RS");
 		put_keys(c->keys);
 		puts(".RE");
-	} else if (c->details && text_ends(c->details, "KEY is one of:")) {
+	} else if (c->keys &&
+		   (strcmp(c->keys, CLUSTER_KEYS) == 0 || strcmp(c->keys, VM_KEYS) == 0)) {
 		puts("the keys of the section SETTINGS, or for a VM of ATTRIBUTES OF A VM.");
 	}
 	if (c->options)

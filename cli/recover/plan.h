@@ -188,6 +188,8 @@ const char *recovery_storage_of(const struct recovery *r, const char *path);
 void recovery_tell_unmounted(const struct recovery *r);
 /* Does the command add a storage that hosts can search before that? */
 bool recovery_can_search(const struct recovery *r, const Hv__Command *cmd);
+/* A folder that is no storage, as one to search. Takes `folder`. */
+Hv__StorageAdd *recovery_bare_folder(char *folder);
 /* Plans the storages that only its record names. */
 void recovered_take_storages(struct recovery *r, struct recovered_vm *vm);
 

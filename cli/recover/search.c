@@ -26,7 +26,7 @@ static void add_folder(const struct recovery *r, Hv__VmRecord *list, char *folde
 		free(folder);
 		return;
 	}
-	add = record_search_folder(folder);
+	add = recovery_bare_folder(folder);
 	MESSAGE_APPEND(list, storages, add);
 }
 

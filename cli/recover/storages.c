@@ -326,6 +326,16 @@ bool recovery_can_search(const struct recovery *r, const Hv__Command *cmd)
 	       !storage_kind_has(storage_kind_find(cmd->storage_add->kind), NEEDS_MOUNT);
 }
 
+/* The folder may be shared or local, so each host searches it. */
+Hv__StorageAdd *recovery_bare_folder(char *folder)
+{
+	Hv__StorageAdd *add = MESSAGE_NEW(storage_add);
+
+	add->place = folder;
+	add->kind = hv_xstrdup(storage_kind_name(STORAGE_KIND_LOCAL));
+	return add;
+}
+
 const char *recovery_storage_of(const struct recovery *r, const char *path)
 {
 	const char *place = innermost_place(path, r->storages->places, r->storages->n_places, NULL);

@@ -163,13 +163,11 @@ static struct lack own_lack(const struct cluster *c, const struct vm *vm, const 
 	return (struct lack){0};
 }
 
-/* A pool of libvirt may be either, and gets the benefit of the doubt. */
 static bool may_be_lun(const struct cluster *c, const char *place)
 {
 	const struct storage *s = cluster_storage_of(c, place);
-	const enum storage_kind kind = s ? s->kind : storage_kind_at(place);
 
-	return kind == STORAGE_KIND_DEVICE || kind == STORAGE_KIND_LVM || kind == STORAGE_KIND_POOL;
+	return storage_kind_has(s ? s->kind : storage_kind_at(place), MAY_BE_LUN);
 }
 
 static struct lack disks_lack(const struct protection_basis *basis, const struct vm *vm,

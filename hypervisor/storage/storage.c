@@ -11,6 +11,7 @@
 #include "hypervisor/storage/last_marker.h"
 #include "hypervisor/storage/pool_place.h"
 #include "hypervisor/trash/trash.h"
+#include "proto/nfs_options.h"
 #include "proto/storage_kind.h"
 #include "storage/nfs/mount.h"
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Findings about storage: present, the same on all hosts, writable, fast enough. */
 #include "setup/check/judge_priv.h"
-#include "storage/nfs/mount.h"
+
+#include "proto/nfs_options.h"
 
 #include <string.h>
 

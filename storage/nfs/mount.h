@@ -14,15 +14,4 @@ struct nfs_mount nfs_mount_find(const char *list, const char *real);
 char *nfs_mount_option(const struct nfs_mount *m, const char *key);
 void nfs_mount_done(struct nfs_mount *m);
 
-enum nfs_fault {
-	NFS_LOCAL_LOCKS = 1 << 0,
-	NFS_BELOW_4 = 1 << 1,
-	NFS_SOFT = 1 << 2,
-	NFS_LOOKUP_CACHE = 1 << 3,
-};
-/* The faults of a mount with these options. One that is only read, as of ISO images, has none. */
-unsigned nfs_options_faults(const char *options);
-/* Completes "is mounted", for the first of the faults. */
-const char *nfs_fault_words(unsigned faults);
-
 #endif
