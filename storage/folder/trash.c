@@ -130,9 +130,24 @@ static Hv__TrashParts *list(const char *place, const char *id)
 	return all;
 }
 
+/* BYTES is no part of the state: on a LUN the caller has a size that was measured anew. */
+static char *present_mark_of(const Hv__TrashPart *part)
+{
+	_cleanup_free_ char *path = mark_of(part);
+	_cleanup_message_ Hv__TrashParts *all =
+	    file_exists(path) ? NULL : list(part->place, part->entry->id);
+	Hv__TrashPart noted = *part;
+
+	for (size_t i = 0; all && i < all->n_parts; i++)
+		if (all->parts[i]->state == part->state &&
+		    all->parts[i]->since_ms == part->since_ms)
+			noted.bytes = all->parts[i]->bytes;
+	return mark_of(&noted);
+}
+
 static bool mark(const Hv__TrashPart *before, const Hv__TrashPart *after)
 {
-	_cleanup_free_ char *from = mark_of(before), *to = mark_of(after);
+	_cleanup_free_ char *from = present_mark_of(before), *to = mark_of(after);
 
 	if (file_rename(from, to, 0))
 		return true;

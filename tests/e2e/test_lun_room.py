@@ -115,7 +115,16 @@ def test_no_command_takes_the_reserve_and_all_room_comes_back(lab, cluster, seed
     cluster.run("storage", "set", "san", "--thin")
     for vm in walk.disks:
         cluster.run("vm", "stop", vm, "--force", "--wait")
+    if walk.attempt("vm", "create", "last", "--storage", "san", "--disk", "8G", "--memory", "32M", "--wait"):
+        cluster.run("vm", "stop", "last", "--force", "--wait")
+        cluster.run("vm", "remove", "last", "--delete-disks", "--yes", "--wait")      # it shrinks in the trash
+        walk.trash.add(("last", ()))
     wait_until(lambda: max(spare_of_layers(lab)) < 32 * MIB, 2 * PATIENCE, "each layer has shrunk", step=3)
+    listed = [entry["vm"] for entry in cluster.json("trash", "list")["entries"] if entry["kind"] == "vm"]
+    for vm, cells in sorted(walk.trash):
+        if vm in listed:    # or it has given way
+            cluster.run("trash", "restore", vm, "--wait")
+            holds(lab, sources(cluster, vm)["vda"], dict(cells))
     for vm, cells in walk.disks.items():
         holds(lab, sources(cluster, vm)["vda"], cells)
     for name, (vm, cells) in walk.snapshots.items():
@@ -226,11 +235,18 @@ def test_the_trash_counts_what_its_disks_take_now(lab, cluster):
         return int(cluster.json("trash", "list")["entries"][0]["bytes"])
     cluster.run("set", "trash_days", 3)
     add_storage(cluster)
-    create(cluster, "db", host="host1")
-    cluster.run("vm", "stop", "db", "--force", "--wait")
-    cluster.run("vm", "remove", "db", "--delete-disks", "--yes", "--wait")
-    wait_until(lambda: sum(volumes(lab).values()) < 32 * MIB, PATIENCE, "the disk shrinks", step=1)
+    for name in "db", "web", "mail":
+        create(cluster, name, host="host1")
+        write(lab, name, 1, 0, length="256k")
+        cluster.run("vm", "stop", name, "--force", "--wait")
+        cluster.run("vm", "remove", name, "--delete-disks", "--yes", "--wait")
+    wait_until(lambda: sum(volumes(lab).values()) < 32 * MIB, PATIENCE, "the disks shrink", step=1)
     assert 0 < listed() < 32 * MIB
+    cluster.run("trash", "restore", "db", "--start", "--wait")
+    holds(lab, sources(cluster, "db")["vda"], {0: 1})
+    cluster.run("trash", "empty", "web", "--yes")
+    leave_free(lab, reserve(lab) + 64 * MIB)
+    wait_until(lambda: not cluster.json("trash", "list")["entries"], 2 * PATIENCE, "the last entry gives way", step=1)
 
 
 def test_a_stopped_disk_grows_only_if_it_can_then_start(lab, cluster):
