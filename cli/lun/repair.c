@@ -5,6 +5,7 @@
 #include "cli/lun/change.h"
 #include "cli/output/notice.h"
 #include "cli/storage/usage.h"
+#include "cli/vm/write_check.h"
 #include "resource/state/storage_list.h"
 
 static bool is_on_storage(const struct lun_change *c, const struct vm *vm)
@@ -15,21 +16,33 @@ static bool is_on_storage(const struct lun_change *c, const struct vm *vm)
 	return false;
 }
 
-static enum hv_rc check_stopped(const struct lun_change *c)
+/* NULL: all are stopped. */
+static const char *running_vm(const struct lun_change *c)
 {
-	_cleanup_free_ char *hint = hv_xasprintf(
-	    "stop the VMs that " QUOTED_CMD("hvcluster storage %s") " lists", c->stored->place);
-
 	for (size_t i = 0; i < cluster_vm_count(c->now.c); i++) {
 		const struct vm *vm = cluster_vm_at(c->now.c, i);
 
 		if (vm->node && is_on_storage(c, vm))
-			return cli_fail(c->cli, HV_REFUSED, hint,
-					OPT("--from-copy") " needs all VMs of the storage "
-							   "stopped, and %s is not",
-					vm->name);
+			return vm->name;
 	}
-	return HV_OK;
+	return NULL;
+}
+
+static char *hint_to_stop(const struct lun_change *c)
+{
+	return hv_xasprintf("stop the VMs that " QUOTED_CMD("hvcluster storage %s") " lists",
+			    c->stored->place);
+}
+
+static enum hv_rc check_stopped(const struct lun_change *c)
+{
+	_cleanup_free_ char *hint = hint_to_stop(c);
+
+	if (!running_vm(c))
+		return HV_OK;
+	return cli_fail(c->cli, HV_REFUSED, hint,
+			OPT("--from-copy") " needs all VMs of the storage stopped, and %s is not",
+			running_vm(c));
 }
 
 static enum hv_rc confirm(struct cli *cli, const char *host)
@@ -77,6 +90,31 @@ static void name_lost_disks(struct cli *cli, const char *vm)
 	}
 }
 
+/* After a merge the definition names the base, which has lost the merged writes again. */
+static void name_newer_image(struct cli *cli, const char *vm)
+{
+	_cleanup_free_ char *found = write_check_newer_image(cli, vm);
+
+	if (found)
+		cli_notice(
+		    cli, NOTICE_OPERATION_WARNING,
+		    "VM %s may have too old a disk: %s. If you have deleted its snapshot since the "
+		    "array's, give the VM that image with " QUOTED_CMD(
+			"hvcluster vm edit") " before any backup, clone or snapshot",
+		    vm, found);
+}
+
+static void name_doubts(struct cli *cli, const struct vm *vm)
+{
+	name_lost_disks(cli, vm->name);
+	name_newer_image(cli, vm->name);
+	if (vm->saved.file)
+		cli_notice(cli, NOTICE_OPERATION_WARNING,
+			   "VM %s is saved. If the LUN was rolled back to before that, its memory "
+			   "does not fit its disks: " QUOTED_CMD("hvcluster vm discard %s"),
+			   vm->name, vm->name);
+}
+
 static enum hv_rc finish(struct lun_change *c)
 {
 	const bool has_changed = *((const Hv__LunStorage *)c->reply.at[0].body)->warning;
@@ -88,9 +126,31 @@ static enum hv_rc finish(struct lun_change *c)
 		const struct vm *vm = cluster_vm_at(c->now.c, i);
 
 		if (!vm->node && is_on_storage(c, vm))
-			name_lost_disks(c->cli, vm->name);
+			name_doubts(c->cli, vm);
 	}
 	return rc == HV_OK ? lun_change_finish(c, c->stored) : rc;
+}
+
+static enum hv_rc foresee(const struct lun_change *c, const char *host)
+{
+	lun_change_step(
+	    c, "%s would restore what it finds damaged, which only the repair itself can tell",
+	    host);
+	if (running_vm(c))
+		cli_notice(c->cli, NOTICE_OPERATION_WARNING,
+			   "if the LUN was rolled back, the repair needs all VMs of the storage "
+			   "stopped, and VM %s is not",
+			   running_vm(c));
+	return dry_run_before_write();
+}
+
+static enum hv_rc report_failure(const struct lun_change *c)
+{
+	_cleanup_free_ char *hint = hint_to_stop(c);
+
+	if (c->reply.count && c->reply.at[0].rc == HV_BUSY && running_vm(c))
+		return cli_fail(c->cli, HV_BUSY, hint, "%s", c->reply.at[0].text);
+	return cli_query_report(c->cli, &c->reply);
 }
 
 static enum hv_rc repair(struct lun_change *c)
@@ -103,20 +163,15 @@ static enum hv_rc repair(struct lun_change *c)
 		rc = lun_survey_agreed(c->cli, &s);
 	if (rc == HV_OK)
 		rc = confirm(c->cli, lun_survey_host(&s));
-	if (rc == HV_OK && dry_run_is_on()) {
-		lun_change_step(
-		    c,
-		    "%s would restore what it finds damaged, which only the repair itself can tell",
-		    lun_survey_host(&s));
-		return dry_run_before_write();
-	}
+	if (rc == HV_OK && dry_run_is_on())
+		return foresee(c, lun_survey_host(&s));
 	if (rc == HV_OK)
 		rc = record(c->cli);
 	if (rc != HV_OK)
 		return rc;
 	lun_change_step(c, "repairing on %s", lun_survey_host(&s));
 	if (lun_change_call(c, lun_survey_host(&s), LUN_CALL(REPAIR), "") != HV_OK)
-		return cli_query_report(c->cli, &c->reply);
+		return report_failure(c);
 	return finish(c);
 }
 

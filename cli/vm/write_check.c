@@ -106,6 +106,15 @@ enum hv_rc write_check_start(struct cli *cli, const char *vm, bool *ret_late)
 	return check_or_warn(cli, vm, &query, ret_late);
 }
 
+char *write_check_newer_image(struct cli *cli, const char *vm)
+{
+	const struct host_query query = {.kind = HV_QUERY_START_CHECK, .vm = vm, .quiet = true};
+	_cleanup_replies_ struct host_replies replies = {0};
+	const char *why = "";
+
+	return ask(cli, &query, &replies, &why) == HV_EXISTS ? hv_xstrdup(why) : NULL;
+}
+
 enum hv_rc write_check_copy(struct cli *cli, const char *vm)
 {
 	const struct host_query query = {.kind = HV_QUERY_START_CHECK, .vm = vm, .quiet = true};

@@ -17,7 +17,12 @@ enum hv_rc write_check_add(struct cli *cli, const Hv__VmAdd *add, enum added_vm 
  * *ret_late (may be NULL): it did not answer in time.
  */
 enum hv_rc write_check_start(struct cli *cli, const char *vm, bool *ret_late);
-/* The same before the other site's rounds write to a VM's disks. */
+/*
+ * Names an image that lies on a stopped VM's disk, is newer, and belongs to no VM. Malloc'ed. NULL: none
+ * was found. Nothing is reported.
+ */
+char *write_check_newer_image(struct cli *cli, const char *vm);
+/* As before a start, before the other site's rounds write to a VM's disks. */
 enum hv_rc write_check_copy(struct cli *cli, const char *vm);
 /* Before a template becomes a VM or is deleted: asks all hosts. Any other VM passes. */
 enum hv_rc write_check_template(struct cli *cli, const char *vm);

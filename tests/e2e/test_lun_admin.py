@@ -10,7 +10,8 @@ import pytest
 
 from labkit import PATIENCE, wait_until
 from local_disks import refused
-from lun_lab import PLACE, add_storage, lun_file, lvm, volumes, wwid
+from lun_lab import PLACE, active, add_storage, lun_file, lvm, volumes, wwid
+from moved_disks import sources
 from test_recover import FAR, PASSWORD, add, do, prepare, sums, write
 
 MIB = 1 << 20
@@ -251,16 +252,37 @@ def test_repair_after_damage(lab, cluster):
 
 def test_a_rollback_names_the_vms_whose_files_are_newer(lab, cluster, tmp_path):
     add_storage(cluster)
-    for name in "db", "web":
+    for name in "db", "web", "mail", "dns", "app":
         cluster.run("vm", "create", name, "--storage", "san", "--disk", "8M", "--memory", "32M", "--stopped", "--wait")
+    cluster.run("vm", "snapshot", "create", "mail", "old", "--wait")
+    overlay = sources(cluster, "mail")["vda"]
+    lab.exec("host1", "qemu-io", "-c", "write -P 7 0 64k", overlay)
+    cluster.run("vm", "snapshot", "create", "app", "old", "--wait")
+    lab.exec("host1", "qemu-io", "-c", "write -P 7 0 64k", sources(cluster, "app")["vda"])
+    cluster.run("vm", "snapshot", "create", "app", "new", "--wait")
     subprocess.run(["cp", "--sparse=always", lun_file(lab), tmp_path / "then"], check=True)
+    cluster.run("vm", "snapshot", "delete", "app", "old", "--yes", "--wait")
     cluster.run("disk", "compact", "db", "vda", "--wait")
+    cluster.run("vm", "snapshot", "delete", "mail", "old", "--yes", "--wait")
+    cluster.run("vm", "start", "web", "dns", "--wait")
+    cluster.run("vm", "save", "dns", "--wait")
     subprocess.run(["dd", f"if={tmp_path}/then", f"of={lun_file(lab)}", "bs=4M", "conv=notrunc,fsync"], check=True)
     wait_until(lambda: "rolled back" in cluster.run("storage", "list", "--json", check=False).stdout, PATIENCE, "the storage is refused")
+    assert "VM web" in cluster.run("storage", "repair", "san", "--dry-run").stderr
+    refused(cluster, f"hvcluster storage {PLACE}", "storage", "repair", "san", "--yes")
+    cluster.run("vm", "stop", "web", "--force", "--wait")
+    wait_until(lambda: not any(active(lab, host) for host in lab.hosts), PATIENCE, "the hosts give its volume back")
     said = cluster.run("storage", "repair", "san", "--yes").stderr
-    assert "VM db cannot start" in said and "VM web" not in said
+    assert "VM db cannot start" in said and "VM mail" in said and overlay in said and "vm discard dns" in said and "VM web" not in said
     assert "VM db lacks the file" in cluster.run("storage", "show", "san").stdout
     cluster.run("vm", "start", "web", "--wait")
+    xml = cluster.run("vm", "show", "mail", "--xml").stdout
+    (lab.shared / "mail.xml").write_text(xml.replace(sources(cluster, "mail")["vda"], overlay))
+    cluster.run("vm", "edit", "mail", "/srv/vms/mail.xml", "--yes")
+    cluster.run("vm", "start", "mail", "app", "--wait")
+    for name in "mail", "app":
+        read = 'qemu-io -d /machine/peripheral/virtio-disk0/virtio-backend "read -q -P 7 0 64k"'
+        assert not lab.exec(lab.guests()[name][0], "virsh", "qemu-monitor-command", name, "--hmp", read).stdout.strip()
 
 
 def test_recover_keeps_the_disks_once_the_lun_is_taken_over(lab, cluster):
