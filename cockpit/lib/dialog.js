@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The modal dialog. After a refusal it stays open, with the cause and with everything that the user has typed.
 // Its command is tried while the form is filled in. Errors and obstacles stand at the fields that they are about (problems.js), and
-// effects above the buttons (effects.js).
+// effects above the buttons (effects.js). The button does nothing that the dialog has not shown.
 import { submit } from "./actions.js";
 import { AddedOptions } from "./added-options.js";
 import { CliError, outcome } from "./cli.js";
@@ -37,11 +37,14 @@ import { alertBox, button, errorText, spinner } from "./widgets.js";
  */
 /**
  * `refused` has the values at which `error` came. `idle`: `command` has nothing to do. `fault` is what it has thrown.
+ * `unseen` is the key of the dry run that has stopped the button.
  * @typedef {Dialog & {
  *   key: number, dryRun: DryRun, added: AddedOptions, form?: HTMLFormElement | null, edited?: boolean, busy?: boolean, error?: unknown,
- *   refused?: Values, fields?: Fields, idle?: boolean, fault?: CliError, hidden?: boolean
+ *   refused?: Values, fields?: Fields, idle?: boolean, fault?: CliError, hidden?: boolean, unseen?: string
  * }} OpenDialog
  */
+
+const UNSEEN_TEXT = "This has effects that were not shown before. Read them, and press the button again to go on.";
 
 /** @type {OpenDialog | null} */
 let current = null;
@@ -86,12 +89,32 @@ function valuesOf({ form }) {
     return values;
 }
 
-/** False: the dialog has to ask first. @param {OpenDialog} dialog @param {Values} values */
+/**
+ * A dialog with a password field may make the cluster send that password, or a stored one, to an address that is only half typed.
+ * @param {OpenDialog} dialog
+ */
+function termsOf({ check, form, edit }) {
+    return { secret: !check && Boolean(form?.querySelector("[type=password]")), state: edit?.present.values };
+}
+
+/** @param {OpenDialog} dialog @param {Command | Command[] | false | undefined} commands @param {Values} values */
+function completed({ added }, commands, values) {
+    return [commands || []].flat().map((command) => added.complete(command, values));
+}
+
+/** Resolves to the reason for which the dialog has to ask first, or to "". @param {OpenDialog} dialog @param {Values} values */
 async function send(dialog, values) {
-    if (dialog.edit && !await dialog.edit.maySave(values)) return false;
+    const { edit, check, dryRun } = dialog;
+    if (edit && !await edit.maySave(values)) return "Somebody else has changed the same meanwhile.";
     const command = /** @type {Command | false} */ (dialog.command?.(values));
-    if (command !== false) await (dialog.submit ? dialog.submit(values, command) : submit(dialog.title, command));
-    return true;
+    if (command === false) return "";
+    const hasNews = await dryRun.findsUnseenHarm(completed(dialog, check ? check(values, true) : command, values), termsOf(dialog));
+    if (hasNews) {
+        dialog.unseen = dryRun.key;
+        return "It has effects that were not shown.";
+    }
+    await (dialog.submit ? dialog.submit(values, command) : submit(dialog.title, command));
+    return "";
 }
 
 /** @param {OpenDialog} dialog @param {Event} event */
@@ -101,11 +124,12 @@ async function onSubmit(dialog, event) {
     dialog.busy = true;
     dialog.dryRun.hold(true);
     dialog.error = null;
+    dialog.unseen = undefined;
     dialog.refused = valuesOf(dialog);
     try {
-        const sent = await send(dialog, dialog.refused);
-        if (sent && current === dialog) closeDialog();
-        else if (!sent && current !== dialog) toast("error", `${dialog.title}: not done`, "Somebody else has changed the same meanwhile.");
+        const reason = await send(dialog, dialog.refused);
+        if (!reason && current === dialog) closeDialog();
+        else if (reason && current !== dialog) toast("error", `${dialog.title}: not done`, reason);
     } catch (error) {
         dialog.error = error;
         if (current !== dialog) toast("error", `${dialog.title}: ${outcome(error).toLowerCase()}`, errorText(error));
@@ -156,14 +180,9 @@ function show(dialog, element) {
     return () => element.close();
 }
 
-/**
- * A dialog with a password field may make the cluster send that password, or a stored one, to an address that is only half typed.
- * @param {OpenDialog} dialog
- * @param {HTMLFormElement} form
- * @param {Values} values
- */
+/** @param {OpenDialog} dialog @param {HTMLFormElement} form @param {Values} values */
 function tryForm(dialog, form, values) {
-    const { dryRun, added, check, edit } = dialog;
+    const { dryRun, check } = dialog;
     const complete = !form.querySelector(":invalid");
     dialog.fault = undefined;
     try {
@@ -171,8 +190,7 @@ function tryForm(dialog, form, values) {
         dialog.idle = own === false;
         // The effects are of use before the user confirms with a name.
         const tried = check ? check(values, complete) : ("typed" in values || dialog.ready?.(values, dryRun) !== false) && own;
-        dryRun.follow(tried && [tried].flat().map((command) => added.complete(command, values)),
-            { secret: !check && Boolean(form.querySelector("[type=password]")), state: edit?.present.values });
+        dryRun.follow(completed(dialog, tried, values), termsOf(dialog));
     } catch (error) {
         if (!(error instanceof CliError)) throw error;
         Object.assign(dialog, { fault: error, idle: false });
@@ -231,6 +249,7 @@ function contents(dialog, values) {
         fields.withProblems(body, all),
         outcomeView(dialog, [
             stands && alertBox("error", outcome(error), at ? `See “${at.label}”.` : problemText(refusal, fields)),
+            dialog.unseen === dryRun.key && alertBox("warning", "Not done yet", UNSEEN_TEXT),
             form && edit?.conflictView(values),
             form && edit?.keptView(values),
             elsewhere.length > 0 && alertBox("warning", "This stands in the way", elsewhere.map((one) => problemText(one, fields))),

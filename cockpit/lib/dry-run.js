@@ -2,6 +2,7 @@
 // The dry run that follows a dialog's form. One runs at a time, after a pause in the typing. effects.js shows its answer.
 import { CliError, isUnknown, run } from "./cli.js";
 import { redraw } from "./dom.js";
+import { hasUnseenHarm } from "./effects.js";
 import { hasDryRun } from "./help.js";
 import { problemOf } from "./problems.js";
 
@@ -14,6 +15,8 @@ import { problemOf } from "./problems.js";
 
 const TYPING_MS = 500;
 const MOST_COMMANDS = 8;
+/** The button waits so long for its dry run. A cluster in trouble must still take commands. */
+const RECHECK_MS = 10000;
 
 /** As a command's input, in place of a password on which the answer does not depend. */
 export const STAND_IN = "only for the dry run";
@@ -38,12 +41,27 @@ function joined(results, total) {
     return { ...results[0], error: undefined, answer: { effects: all("effects"), notices: [...all("notices"), ...failures, ...rest] } };
 }
 
+/** @param {Command[]} commands @param {() => boolean} isWanted @returns {Promise<Result?>} null if none was tried */
+async function tryAll(commands, isWanted) {
+    const results = [];
+    for (const command of commands.slice(0, MOST_COMMANDS)) {
+        if (isWanted()) results.push(await tryCommand(command));
+    }
+    return results.length ? joined(results, commands.length) : null;
+}
+
+/** @param {Command[]} commands */
+const hasSecret = (commands) => commands.some(({ input }) => input?.trim() && input !== STAND_IN);
+
+/** @param {Result} result */
+const isAccepted = ({ error, answer }) => !error && !answer.refusal;
+
 export class DryRun {
     /** @type {Command[]} */
     wanted = [];
     /** Of `wanted` and the state that it is tried on. */
     key = "";
-    /** The latest one that was still wanted when it ended. @type {(Result & {key: string})?} */
+    /** The latest one that was still wanted when it ended. @type {(Result & {key: string, wanted?: Command[]})?} */
     latest = null;
     /** It waits for ask(), because it would send a secret. */
     onRequest = false;
@@ -69,7 +87,7 @@ export class DryRun {
         const key = wanted.length ? JSON.stringify([wanted, state]) : "";
         if (this.held || key === this.key) return;
         clearTimeout(this.timer);
-        this.onRequest = Boolean(key) && (secret || wanted.some(({ input }) => input?.trim() && input !== STAND_IN));
+        this.onRequest = Boolean(key) && (secret || hasSecret(wanted));
         if (!key || this.onRequest) this.latest = null;
         else this.timer = setTimeout(() => this.ask(), this.asked ? TYPING_MS : 0);
         if (this.onRequest) this.offer(key, wanted[0]);
@@ -91,15 +109,31 @@ export class DryRun {
         this.onRequest = false;
         this.asked = true;
         this.queue.end = this.queue.end.then(async () => {
-            const results = [];
-            for (const command of wanted.slice(0, MOST_COMMANDS)) {
-                if (isWanted()) results.push(await tryCommand(command));
-            }
-            if (!isWanted() || !results.length) return;
-            this.latest = { ...joined(results, wanted.length), key };
+            const result = await tryAll(wanted, isWanted);
+            if (!isWanted() || !result) return;
+            this.latest = { ...result, key, wanted };
             if (this.everyMs) this.timer = setTimeout(() => this.ask(), this.everyMs);
             redraw();
         });
+    }
+
+    /**
+     * Tries once more at the button, since the cluster may have changed, or the user was faster than the answer. True: `latest` now has
+     * a harm that was not shown. A refusal is left to the real command. No secret is sent twice, because wrong ones are counted.
+     * @param {Command[]} wanted
+     * @param {{secret?: boolean, state?: unknown}} terms as for follow()
+     */
+    async findsUnseenHarm(wanted, { secret = false, state }) {
+        if (secret || hasSecret(wanted)) return false;
+        const shown = this.latest;
+        const end = Date.now() + RECHECK_MS;
+        /** @type {Result | null | undefined} */
+        const fresh = await Promise.race([tryAll(wanted, () => Date.now() < end), new Promise((done) => setTimeout(done, RECHECK_MS))]);
+        if (!fresh) return false;
+        const key = JSON.stringify([wanted, state]);
+        Object.assign(this, { wanted, key, latest: { ...fresh, key, wanted } });
+        const isSameCommand = shown !== null && isAccepted(shown) && JSON.stringify(shown.wanted) === JSON.stringify(wanted);
+        return isAccepted(fresh) && hasUnseenHarm(fresh.answer, shown?.answer ?? {}, isSameCommand);
     }
 
     /** @param {boolean} held */

@@ -5,12 +5,15 @@ import { h } from "./dom.js";
 import { problemOf } from "./problems.js";
 import { alertBox, button, iconText, prose, sentenceView, spinner } from "./widgets.js";
 
-/** @typedef {{kind: string, text: string, asked: boolean, vms: string[]}} Effect */
+/** @typedef {{kind: string, text: string, asked: boolean, vms: string[], vms_total: number, object: string, detail: string}} Effect */
+/** @typedef {{effects?: Effect[], notices?: {level: string, code: string}[]}} Trial */
 /** @typedef {import("./dry-run.js").DryRun} DryRun */
 
 /** The kinds by their weight. All others are warnings, also those of a later release. */
 const GRAVE = ["vm-stops", "vm-restarts", "port-opens"];
 const NOTE = ["role-lost", "role-gained", "vm-moves", "vm-starts", "vm-adopted", "data-set-aside", "room-needed", "vm-rejoins"];
+/** Their object and detail follow the placement, which may differ from one trial to the next. */
+const PLACED = ["vm-stops", "vm-restarts", "vm-cannot-start", "vm-stuck", "vm-unprotected", "survive-broken"];
 
 /** @param {Effect} effect */
 const toneOf = ({ kind }) => (GRAVE.includes(kind) ? "error" : NOTE.includes(kind) ? "info" : "warning");
@@ -18,6 +21,28 @@ const toneOf = ({ kind }) => (GRAVE.includes(kind) ? "error" : NOTE.includes(kin
 /** Whether a person should be asked first. @param {{effects?: Effect[]}} answer */
 export function hasGraveSideEffect({ effects = [] }) {
     return effects.some(({ kind, asked }) => !asked && GRAVE.includes(kind));
+}
+
+/** A key for each VM of each effect that nobody should get unwarned. @param {Effect[]} effects */
+function harms(effects) {
+    return effects.filter(({ kind }) => kind === "data-set-aside" || !NOTE.includes(kind)).flatMap((effect) => {
+        const { kind, vms, vms_total: total, object, detail } = effect;
+        const victims = vms.length > 0 && total === vms.length ? vms : [...vms, total];
+        return victims.map((victim) => JSON.stringify([kind, victim, !PLACED.includes(kind) && [object, detail]]));
+    });
+}
+
+/**
+ * Whether `fresh` tells of a harm that `shown` did not. If that is no answer to the same command, the user has only the dialog's own
+ * words for what is asked, so only side effects count.
+ * @param {Trial} fresh @param {Trial} shown @param {boolean} isSameCommand
+ */
+export function hasUnseenHarm(fresh, shown, isSameCommand) {
+    const keys = (/** @type {Trial} */ { effects = [], notices = [] }) => (isSameCommand
+        ? [...harms(effects), ...notices.filter(({ level }) => level === "warning").map(({ code }) => code)]
+        : harms(effects.filter(({ asked }) => !asked)));
+    const seen = new Set(keys(shown));
+    return keys(fresh).some((key) => !seen.has(key));
 }
 
 /** @param {Effect[]} effects */

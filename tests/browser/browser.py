@@ -42,6 +42,9 @@ const [selector, name, root] = arguments;
 const texts = e => [e, ...e.labels ?? [], ...e.ariaLabelledByElements ?? []].flatMap(x => [x.textContent, x.ariaLabel, x.title, x.alt]);
 return [...(root ?? document).querySelectorAll(selector)].filter(e => e.checkVisibility() && texts(e).join().includes(name));
 """
+IS_CHECKING = """
+return !arguments[0].matches(".link") && arguments[0].closest("dialog").querySelector(".dialog-outcome").innerText.includes("Checking…");
+"""
 AXE = """
 return axe.run({ preload: false, resultTypes: ["violations"] })
     .then(({ violations }) => violations.flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html.slice(0, 200)}`)));
@@ -145,6 +148,9 @@ class Browser:
         def aim_and_click(element: WebElement) -> None:
             # A dry run's answer moves a dialog's buttons, unless the pointer is on them.
             if self.script("return Boolean(arguments[0].closest('dialog footer'))", element):
+                self.wait_drawn()
+                if self.script(IS_CHECKING, element):  # a click before the answer is stopped by any side effect
+                    raise WebDriverException("the effects are not shown yet")
                 webdriver.ActionChains(element.parent, duration=0).move_to_element(element).perform()
                 if not self.script("return arguments[0].closest('footer').matches(':hover')", element):
                     raise WebDriverException("the button has moved")

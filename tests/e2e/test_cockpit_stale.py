@@ -1,0 +1,101 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A dialog does what it has shown, to the object that it was opened for, whatever a colleague does while it is open."""
+
+from collections.abc import Iterator
+
+import pytest
+
+from api import Api
+from cockpit_steps import choose, press, submit
+from labkit import Cluster, Lab
+from new_vms import prepare
+from test_api_page import log_in
+from test_page_projects import RemotePage
+
+pytestmark = pytest.mark.hosts(1)
+EFFECTS = "region", "Effects"
+UNSEEN = "Not done yet"
+# Opens "Power off" and presses its button in one go, so that no dry run can have answered.
+HASTE = """
+const { perform } = await import("./vms/perform.js");
+const { GROUPS } = await import("./vms/actions/menu.js");
+perform(GROUPS.flat().find(({ label }) => label === "Power off"), arguments[0]);
+while (!document.querySelector("dialog[open]")) await new Promise(requestAnimationFrame);
+document.querySelector("dialog form").requestSubmit();
+"""
+
+
+@pytest.fixture(autouse=True)
+def no_kvm(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("LAB_NO_KVM", "1")
+
+
+@pytest.fixture
+def page(lab: Lab, cluster: Cluster) -> Iterator[RemotePage]:
+    prepare(lab, cluster)
+    for name in "db", "spare":
+        cluster.run("vm", "create", name, "--memory", "64M", "--disk", "8M", "--disk", "4M", "--stopped", "--wait")
+    api = Api(cluster)
+    token = api.token("anna")
+    with api.inside(), RemotePage(api) as made:
+        log_in(made, token)
+        made.wait_text("as anna")
+        yield made
+        assert [error for error in made.errors() if "status of 401" not in error] == []
+
+
+def expect_stop(page: RemotePage, words: str) -> None:
+    page.wait(lambda: not page.all("dialog") or words in page.text(*EFFECTS), "the answer to the button")
+    assert page.all("dialog"), "the command was carried out"
+
+
+def snapshots(cluster: Cluster) -> list[str]:
+    return [snapshot["name"] for snapshot in cluster.json("vm", "snapshot", "list", "db")["snapshots"]]
+
+
+def take(cluster: Cluster, name: str) -> None:
+    cluster.run("vm", "snapshot", "create", "db", name, "--wait")
+
+
+def test_a_new_loss_is_shown_first(lab: Lab, cluster: Cluster, page: RemotePage) -> None:
+    take(cluster, "mine")
+    page.visit("/vms/db/snapshots")
+    page.press("Delete all snapshots")
+    page.wait_text("snapshot mine", *EFFECTS)
+    take(cluster, "theirs")
+    press(page, "Delete all snapshots")
+    expect_stop(page, UNSEEN)
+    assert snapshots(cluster) == ["mine", "theirs"] and "theirs" in page.text(*EFFECTS)
+    submit(page, "Delete all snapshots")
+    page.wait(lambda: snapshots(cluster) == [], "the second click deletes")
+    cluster.wait_settled()
+
+    cluster.run("disk", "remove", "db", "vdb", "--delete", "--yes", "--wait")
+    page.visit("/trash")
+    page.press("Empty")
+    page.wait_text("disk vdb", *EFFECTS)
+    page.fill("Type empty to confirm", "empty")
+    cluster.run("vm", "remove", "spare", "--delete-disks", "--yes", "--wait")
+    press(page, "Empty")
+    expect_stop(page, UNSEEN)
+    assert len(cluster.json("trash", "list")["entries"]) == 2 and "VM spare" in page.text(*EFFECTS)
+    press(page, "Cancel")
+
+    cluster.add(*lab.mkguest("dns", "shop", tiny=True))
+    cluster.wait_running(["dns", "shop"])
+    cluster.run("rule", "add", "order", "after", "shop", "dns")
+    page.visit("/vms")
+    page.script(HASTE, cluster.vms()["dns"])
+    expect_stop(page, UNSEEN)
+    assert "VM shop stops" in page.text(*EFFECTS) and set(lab.guests()) == {"dns", "shop"}
+    press(page, "Cancel")
+
+    # What was asked for is no news, and neither is a change that only lessens the harm.
+    page.script(HASTE, cluster.vms()["shop"])
+    page.expect("shop", node="")
+    cluster.run("vm", "start", "shop", "--wait")
+    choose(page, "dns", "Power off")
+    page.wait_text("VM shop stops", *EFFECTS)
+    cluster.run("rule", "remove", "order")
+    submit(page, "Power off")
+    page.expect("dns", node="")
