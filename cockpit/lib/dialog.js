@@ -2,9 +2,9 @@
 // The modal dialog. After a refusal it stays open, with the cause and with everything that the user has typed.
 // Its command is tried while the form is filled in. Errors and obstacles stand at the fields that they are about (problems.js), and
 // effects above the buttons (effects.js). The button does nothing that the dialog has not shown.
-import { submit } from "./actions.js";
 import { AddedOptions } from "./added-options.js";
 import { CliError, outcome } from "./cli.js";
+import { completed, send, termsOf } from "./dialog-send.js";
 import { h, redraw } from "./dom.js";
 import { DryRun } from "./dry-run.js";
 import { effectsView, progressView } from "./effects.js";
@@ -17,6 +17,10 @@ import { alertBox, button, errorText, spinner } from "./widgets.js";
 /** @typedef {import("./cli.js").Command} Command */
 /** @typedef {Record<string, string>} Values the fields by name: none at the first drawing, and no unchecked box */
 /**
+ * What a command gives by a name that can pass to another object. `lost` has the titles of those that the answer of `read` lacks.
+ * @typedef {{read: Command, lost: (answer: any) => string[]}} Subject
+ */
+/**
  * @typedef {object} Dialog
  * @property {string} title
  * @property {(values: Values, dryRun: DryRun) => import("./dom.js").Child} body drawn like a page, so it may call query()
@@ -24,6 +28,7 @@ import { alertBox, button, errorText, spinner } from "./widgets.js";
  *   when no required field is empty. False: there is nothing to do. It may throw a fieldError().
  * @property {(values: Values, complete: boolean) => Command | Command[] | false} [check] tried in place of `command`; `complete`: no
  *   required field is empty
+ * @property {Subject[]} [subjects] looked for just before the command is sent
  * @property {number} [everyMs] repeats the dry run
  * @property {boolean} [ownWarnings] the body shows the dry run's warnings
  * @property {(dryRun: DryRun) => import("./problems.js").Problem[]} [obstacles] further ones in the dry run's answer
@@ -87,34 +92,6 @@ function valuesOf({ form }) {
     const values = {};
     if (form) new FormData(form).forEach((value, name) => (values[name] = String(value)));
     return values;
-}
-
-/**
- * A dialog with a password field may make the cluster send that password, or a stored one, to an address that is only half typed.
- * @param {OpenDialog} dialog
- */
-function termsOf({ check, form, edit }) {
-    return { secret: !check && Boolean(form?.querySelector("[type=password]")), state: edit?.present.values };
-}
-
-/** @param {OpenDialog} dialog @param {Command | Command[] | false | undefined} commands @param {Values} values */
-function completed({ added }, commands, values) {
-    return [commands || []].flat().map((command) => added.complete(command, values));
-}
-
-/** Resolves to the reason for which the dialog has to ask first, or to "". @param {OpenDialog} dialog @param {Values} values */
-async function send(dialog, values) {
-    const { edit, check, dryRun } = dialog;
-    if (edit && !await edit.maySave(values)) return "Somebody else has changed the same meanwhile.";
-    const command = /** @type {Command | false} */ (dialog.command?.(values));
-    if (command === false) return "";
-    const hasNews = await dryRun.findsUnseenHarm(completed(dialog, check ? check(values, true) : command, values), termsOf(dialog));
-    if (hasNews) {
-        dialog.unseen = dryRun.key;
-        return "It has effects that were not shown.";
-    }
-    await (dialog.submit ? dialog.submit(values, command) : submit(dialog.title, command));
-    return "";
 }
 
 /** @param {OpenDialog} dialog @param {Event} event */

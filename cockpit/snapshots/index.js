@@ -12,6 +12,7 @@ import { may, query, vmList } from "../lib/store.js";
 import { table } from "../lib/table.js";
 import { toast } from "../lib/toasts.js";
 import { ago, button, card, errorText, facts, iconText, loaded, meter } from "../lib/widgets.js";
+import { sameSnapshots } from "../vms/source.js";
 
 /** @typedef {{vm: string, name: string, description: string, wall_ms: number, consistency: string, bytes: number | null}} Snapshot */
 /** @typedef {import("../lib/table.js").Column<Snapshot>} Column */
@@ -90,6 +91,7 @@ function askToDelete(selected) {
                 h("div", {}, button("Skip the rest", () => queue.splice(0))),
             ],
         ],
+        subjects: [sameSnapshots(selected)],
         check: () => selected.map(deletion),
         submit: () => deleteAll(queue),
     });

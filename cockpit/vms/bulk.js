@@ -15,6 +15,7 @@ import { GROUPS, MAIN_ACTIONS } from "./actions/menu.js";
 import { formView } from "./form.js";
 import { granted } from "./granted.js";
 import { offered } from "./perform.js";
+import { sameVms } from "./source.js";
 
 /** @typedef {import("./actions/action.js").Action} Action */
 /** @typedef {import("../lib/types.js").Vm} Vm */
@@ -98,6 +99,7 @@ function performAll(action, selected) {
                 h("div", {}, button("Skip the rest", () => queue.splice(0))),
             ],
         ],
+        subjects: [sameVms(vms)],
         check: (values, complete) => complete && commandsToTry(action, vms, values),
         submit: (values) => submitAll(action, queue, values),
     });

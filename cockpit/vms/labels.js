@@ -60,7 +60,7 @@ function allowedTags(project) {
 }
 
 /** @param {import("../lib/types.js").Vm} vm */
-function editTags({ name, tags: shown, project }) {
+function editTags({ name, uuid, tags: shown, project }) {
     const only = allowedTags(project);
     const help = only ? `The project allows: ${only.join(", ")}` : "Words such as web, env:prod or team-a, separated by commas.";
     const without = (/** @type {string[]} */ tags, /** @type {string[]} */ others) => tags.filter((tag) => !others.includes(tag));
@@ -68,7 +68,7 @@ function editTags({ name, tags: shown, project }) {
         title: `Tags of ${name}`,
         label: "Save",
         of: shown,
-        source: fromDetails(name, ({ vm }) => vm.tags),
+        source: fromDetails({ name, uuid }, ({ vm }) => vm.tags),
         lists: { tags: ", " },
         body(values, tags) {
             const added = without(tagsOf(values.tags), tags);
@@ -85,15 +85,15 @@ function editTags({ name, tags: shown, project }) {
     });
 }
 
-/** @param {string} name @param {string} shown */
-function editNotes(name, shown) {
+/** @param {import("../lib/types.js").Vm} vm @param {string} shown */
+function editNotes({ name, uuid }, shown) {
     const help = "Plain text. Viewers can read it, so keep passwords out.";
     openEdit({
         title: `Notes of ${name}`,
         label: "Save",
         wide: true,
         of: shown,
-        source: fromDetails(name, ({ notes }) => notes),
+        source: fromDetails({ name, uuid }, ({ notes }) => notes),
         body: (_, notes) => textArea("notes", "Notes", { value: notes, rows: 12, help }),
         command: ({ notes: input }) =>
             (input ? { verb: "vm notes", args: [name], options: { file: "-" }, input } : { verb: "vm notes", args: [name, ""] }),
@@ -105,6 +105,6 @@ export function labelsCard({ vm, notes }) {
     const body = [vm.tags.length > 0 && h("p", {}, tagChips(vm.tags)), notes && h("p.vm-notes", { tabindex: 0 }, notes)];
     return card("Tags and notes", body.some(Boolean) ? body : empty("No tags or notes."), may("vm set", vm) && vm.state !== "copy" && [
         allowedTags(vm.project)?.length !== 0 && button("Edit tags", () => editTags(vm)),
-        button("Edit notes", () => editNotes(vm.name, notes)),
+        button("Edit notes", () => editNotes(vm, notes)),
     ]);
 }

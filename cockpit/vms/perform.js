@@ -16,6 +16,7 @@ import { PROJECT } from "./actions/projects.js";
 import { planView, withoutPassword } from "./dry-run.js";
 import { formView, lacksChoices } from "./form.js";
 import { granted } from "./granted.js";
+import { sameVms } from "./source.js";
 
 /** @typedef {import("./actions/action.js").Action} Action */
 /** @typedef {import("./actions/action.js").Values} Values */
@@ -73,7 +74,7 @@ function titleOf({ label, fields = [] }, vm, initial) {
 export function perform(whole, vm, initial = {}, about = vm) {
     const action = granted(whole, about) ?? whole;
     const asChosen = (/** @type {Values} */ values) => granted(whole, about, values[PROJECT.arg]) ?? action;
-    const { text, fields = [], typeName, source } = action;
+    const { text, fields = [], typeName, source, part } = action;
     const title = titleOf(action, vm, initial);
     const command = (/** @type {Values} */ values, present = initial) => commandOf(asChosen(values), vm, values, present);
     if (!text && !fields.length) {
@@ -91,6 +92,7 @@ export function perform(whole, vm, initial = {}, about = vm) {
         wide: fields.length > 7 || fields.some((field) => field.stdin),
         of: initial,
         source,
+        subjects: [...vm ? [sameVms([vm])] : [], ...part ? [part] : []],
         ownWarnings: action.command === "backups restore",
         body: (values, present, dryRun) => [
             text && h("p", {}, text),

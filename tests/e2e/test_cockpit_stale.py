@@ -15,6 +15,7 @@ from test_page_projects import RemotePage
 pytestmark = pytest.mark.hosts(1)
 EFFECTS = "region", "Effects"
 UNSEEN = "Not done yet"
+REPLACED = "changed, renamed or removed"
 # Opens "Power off" and presses its button in one go, so that no dry run can have answered.
 HASTE = """
 const { perform } = await import("./vms/perform.js");
@@ -47,6 +48,12 @@ def page(lab: Lab, cluster: Cluster) -> Iterator[RemotePage]:
 def expect_stop(page: RemotePage, words: str) -> None:
     page.wait(lambda: not page.all("dialog") or words in page.text(*EFFECTS), "the answer to the button")
     assert page.all("dialog"), "the command was carried out"
+
+
+def refused(page: RemotePage, label: str) -> None:
+    press(page, label)
+    expect_stop(page, REPLACED)
+    press(page, "Cancel")
 
 
 def snapshots(cluster: Cluster) -> list[str]:
@@ -99,3 +106,62 @@ def test_a_new_loss_is_shown_first(lab: Lab, cluster: Cluster, page: RemotePage)
     cluster.run("rule", "remove", "order")
     submit(page, "Power off")
     page.expect("dns", node="")
+
+
+def swap_names(cluster: Cluster) -> None:
+    for old, new in ("db", "between"), ("spare", "db"), ("between", "spare"):
+        cluster.run("vm", "rename", old, new, "--wait")
+
+
+def test_a_namesake_is_left_alone(cluster: Cluster, page: RemotePage) -> None:
+    page.visit("/vms")
+    choose(page, "db", "Delete with disks")
+    page.answer({"Delete at once": True, "Type db to confirm": "db"})
+    page.wait_text("for good", *EFFECTS)
+    swap_names(cluster)
+    refused(page, "Delete with disks")
+    assert set(cluster.vms()) == {"db", "spare"}
+
+    page.click("checkbox", "Select all")
+    page.press("Take snapshot", "Actions for the selection")
+    page.fill("Name", "first")
+    swap_names(cluster)
+    refused(page, "Take snapshot")
+
+    page.visit("/vms/db")
+    page.press("Edit tags")
+    page.fill("Tags", "mine")
+    swap_names(cluster)
+    press(page, "Save")
+    expect_stop(page, "Not done")
+    press(page, "Cancel")
+    assert not any(vm["tags"] for vm in cluster.vms().values())
+
+    page.visit("/vms/db/hardware")
+    page.wait_text(cluster.json("disk", "list", "db")["disks"][1]["source"])
+    choose(page, "vdb", "Detach")
+    page.click("checkbox", "Delete the file")
+    cluster.run("disk", "remove", "db", "vdb", "--delete", "--yes", "--wait")
+    cluster.run("disk", "add", "db", "5M", "--wait")
+    refused(page, "Detach")
+    assert "vdb" in [disk["target"] for disk in cluster.json("disk", "list", "db")["disks"]]
+
+    def take_anew() -> None:
+        cluster.run("vm", "snapshot", "remove", "db", "daily", "--wait")
+        take(cluster, "daily")
+
+    take(cluster, "daily")
+    page.visit("/vms/db/snapshots")
+    page.press("Delete")
+    take_anew()
+    refused(page, "Delete")
+    page.visit("/snapshots")
+    page.click("checkbox", "Select daily of db")
+    page.press("Delete selected")
+    take_anew()
+    refused(page, "Delete")
+    assert snapshots(cluster) == ["daily"]
+
+    page.visit("/vms/db/snapshots")
+    page.do("Delete")
+    assert snapshots(cluster) == []

@@ -51,6 +51,7 @@
  * @property {boolean} [typeName] The user confirms by typing the name of the VM.
  * @property {boolean} [bulk] Offered for several VMs at once.
  * @property {import("../../lib/edit.js").Source<Values>} [source] Of the initial values, for an action that edits them.
+ * @property {import("../../lib/dialog.js").Subject} [part] The disk or snapshot that the action is for.
  * @property {boolean} [vmLast] The VM's name follows the other words.
  * @property {false | Partial<Action>} [byGrant] As for a field.
  */

@@ -41,7 +41,7 @@ function editGroups(details) {
         title: `Firewall groups: ${vm.name}`,
         label: "Save",
         of: namedGroups(details),
-        source: fromDetails(vm.name, namedGroups),
+        source: fromDetails(vm, namedGroups),
         body: (values, named) => [
             h("p", {}, "A VM with a group accepts only the connections that a rule allows, and one without any accepts all. " +
                 "Groups that select it by a tag or by its project apply in any case."),
@@ -61,7 +61,7 @@ function hasOwnGuards(details, { mac }) {
 
 /** @param {Details} details @param {Nic} nic */
 function editGuards(details, nic) {
-    const source = fromDetails(details.vm.name, (now) => {
+    const source = fromDetails(details.vm, (now) => {
         const found = now.nics.find(({ mac }) => mac === nic.mac);
         return found && { ...found, own: hasOwnGuards(now, found) };
     });
@@ -132,7 +132,7 @@ export function firewallTab(details) {
                 `${mac} has had too many UDP flows, so the answers to ${count(unremembered, "packet")} could not pass.`)),
             uncountedView(answer.data),
         ], usable && mayGuard("vm set", vm) &&
-            button("Change the VM's guards", () => editVmGuards(vm, guardOf(details), fromDetails(vm.name, guardOf)))),
+            button("Change the VM's guards", () => editVmGuards(vm, guardOf(details), fromDetails(vm, guardOf)))),
         explainCard(vm.name),
     ];
 }

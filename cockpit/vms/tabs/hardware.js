@@ -12,7 +12,7 @@ import { missingCertificates } from "../../settings/secure-boot.js";
 import * as actions from "../actions/hardware.js";
 import { restart } from "../actions/power.js";
 import { actionButton, actionItem, offered, perform } from "../perform.js";
-import { fromDetails } from "../source.js";
+import { fromDetails, sameDisk } from "../source.js";
 import { cloudInitCard } from "./cloud-init.js";
 
 /** @typedef {import("../../lib/types.js").Vm} Vm */
@@ -52,7 +52,7 @@ function resourcesCard({ vm, cpu, cpu_loss: cpuLoss, hugepages, next_mem_mib: ne
     const memoryNow = nextMib && nextMib !== vm.mem_mib ? `${mib(vm.mem_mib)}, then ` : "";
     const vcpusNow = nextMib && resources.vcpus !== vm.vcpus ? `${vm.vcpus}, then ` : "";
     const values = resourceValues(resources);
-    const source = fromDetails(vm.name, (now) => (now.resources ? resourceValues(now.resources) : undefined));
+    const source = fromDetails(vm, (now) => (now.resources ? resourceValues(now.resources) : undefined));
     const pages = hugepages && hugepages !== "off" ? `, huge pages: ${hugepages}` : "";
     return card("Resources", tiles([
         ["Memory", memoryNow + mib(resources.memory_mib), { note: `at most ${mib(resources.max_memory_mib)}${pages}` }],
@@ -93,7 +93,7 @@ function firmwareCard(details) {
         ["CD drives", values["drives="]],
         ["Made for", os],
     ]), [actions.editBoot, actions.editFirmware, ...secureBoot ? [actions.enrol] : []]
-        .map((action) => actionButton(editing(action, fromDetails(vm.name, firmwareValues)), vm, values)));
+        .map((action) => actionButton(editing(action, fromDetails(vm, firmwareValues)), vm, values)));
 }
 
 /** @param {Disk} disk */
@@ -109,7 +109,8 @@ function diskMenu(vm, disk) {
     const eject = { ...actions.ejectMedia, when: () => Boolean(source), why: "The drive is empty" };
     const ofKind = device === "cdrom" ? [actions.insertMedia, eject, actions.detachDrive]
         : [actions.growDisk, actions.moveDisk, actions.compactDisk, actions.limitDisk, actions.changeBus, actions.detachDisk];
-    return menu(`Actions for ${target}`, ofKind.map((action) => actionItem(editing(action, present), vm, diskValues(disk))));
+    const part = device === "cdrom" ? undefined : sameDisk(vm.name, disk);
+    return menu(`Actions for ${target}`, ofKind.map((action) => actionItem({ ...editing(action, present), part }, vm, diskValues(disk))));
 }
 
 /** @param {Disk} disk */

@@ -22,7 +22,7 @@ export function policyTab(details) {
     return optionCards(shown, ATTRIBUTES, may("vm set", vm) && {
         keys,
         of: `policy: ${vm.name}`,
-        source: fromDetails(vm.name, optionsOf),
+        source: fromDetails(vm, optionsOf),
         command: (key, value) => ({ verb: "vm set", args: [vm.name, `${key}=${value}`] }),
     });
 }

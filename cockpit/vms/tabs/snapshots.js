@@ -6,6 +6,7 @@ import { ago, alertBox, badge, card, empty, loaded } from "../../lib/widgets.js"
 import { cloneSnapshot } from "../actions/clone.js";
 import { deleteAll, deleteOne, merge, revert, take } from "../actions/snapshots.js";
 import { actionButton } from "../perform.js";
+import { sameSnapshots } from "../source.js";
 
 /** @typedef {import("../../lib/types.js").Vm} Vm */
 /** @typedef {import("../types.js").SnapshotTree} SnapshotTree */
@@ -15,13 +16,14 @@ const CONSISTENCY = { memory: "with memory", frozen: "file systems frozen", cras
 
 /** @param {Vm} vm @param {import("../types.js").Snapshot} snapshot */
 function snapshotView(vm, { name, description, consistency, wall_ms: wallMs }) {
+    const part = sameSnapshots([{ name, wall_ms: wallMs }], vm.name);
     return h("div.row", { role: "group", "aria-label": name },
         h("strong", {}, name),
         badge(consistency === "memory" ? "info" : "neutral", CONSISTENCY[consistency] ?? consistency),
         h("span.muted", {}, ago(wallMs)),
         h("span", {}, description),
-        h("span.row.vm-end", {}, actionButton(cloneSnapshot, vm, { "--snapshot": name }, "link"),
-            [revert, deleteOne].map((action) => actionButton(action, vm, { SNAPSHOT: name }, "link"))));
+        h("span.row.vm-end", {}, actionButton({ ...cloneSnapshot, part }, vm, { "--snapshot": name }, "link"),
+            [revert, deleteOne].map((action) => actionButton({ ...action, part }, vm, { SNAPSHOT: name }, "link"))));
 }
 
 /** @param {Vm} vm @param {SnapshotTree} tree @param {string} parent @returns {import("../../lib/dom.js").Child} */
