@@ -51,9 +51,9 @@ function figure(label, value, total, page) {
     return [label, value.toLocaleString("en"), { total: total.toLocaleString("en"), href: href([page]) }];
 }
 
-/** The status counts templates and replicas' copies as stopped VMs. @returns {number} */
-function neverRunning() {
-    return query({ verb: "vm list", options: { state: ["template", "copy"] } }, { onEvents: false }).data?.vms.length ?? 0;
+/** The status counts templates and replicas' copies as stopped VMs. @returns {import("../lib/types.js").Vm[]} */
+export function neverRunning() {
+    return query({ verb: "vm list", options: { state: ["template", "copy"] } }, { onEvents: false }).data?.vms ?? [];
 }
 
 function figures() {
@@ -63,7 +63,7 @@ function figures() {
     const memory = (/** @type {"mem_mib" | "mem_used_mib"} */ key) => mib(online.reduce((sum, host) => sum + host[key], 0));
     return tiles([
         figure("Hosts online", online.length, cluster.nodes.length, "hosts"),
-        figure("VMs running", inState("running") + inState("migrating"), Math.max(0, cluster.vms - neverRunning()), "vms"),
+        figure("VMs running", inState("running") + inState("migrating"), Math.max(0, cluster.vms - neverRunning().length), "vms"),
         figure("Memory assigned", memory("mem_used_mib"), memory("mem_mib"), "hosts"),
         figure(`Votes (${cluster.votes_needed} needed)`, cluster.votes, cluster.votes_total, "hosts"),
         figure("Fencing ready", cluster.fence_able, cluster.fence_hosts, "hosts"),

@@ -10,6 +10,7 @@ import { memo } from "../lib/memo.js";
 import { href } from "../lib/router.js";
 import { status, vmList } from "../lib/store.js";
 import { hostLink, prose, stateTone } from "../lib/widgets.js";
+import { neverRunning } from "./health.js";
 
 /** @typedef {import("../lib/types.js").Vm} Vm */
 
@@ -56,7 +57,12 @@ function unplacedCounts() {
     if (status().nodes.some((host) => host.vms && !host.vm_states.length)) return [];
     const placed = status().nodes.flatMap((host) => host.vm_states);
     const onHosts = (/** @type {string} */ state) => placed.reduce((sum, item) => sum + (item.name === state ? item.count : 0), 0);
-    return status().vm_states.map(({ name, count: total }) => ({ name, count: total - onHosts(name) })).filter((item) => item.count > 0);
+    const apart = neverRunning();
+    return [
+        ...status().vm_states
+            .map(({ name, count: total }) => ({ name, count: total - onHosts(name) - (name === "stopped" ? apart.length : 0) })),
+        ...Object.keys(STATE_NOUNS).map((name) => ({ name, count: apart.filter(({ state }) => state === name).length })),
+    ].filter((item) => item.count > 0);
 }
 
 /** @param {import("../lib/types.js").Host} host @param {import("../lib/dom.js").View[]} chips */

@@ -153,6 +153,8 @@ def test_template(cluster, page):
     page.expect("thin", state="stopped", mem_mib=48)
     page.click("link", "thin")
     page.wait_text("Thin clone of")
+    page.go("/")
+    page.wait(lambda: page.text("group", "Not running").split() == "Not running 1 stopped 1 template".split(), "the template apart")
 
 
 def test_lifecycle(lab, cluster, page):
