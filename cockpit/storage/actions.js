@@ -7,12 +7,21 @@ import { listed } from "../lib/edit.js";
 import { checkField, textField } from "../lib/form.js";
 import { count } from "../lib/format.js";
 import { menu } from "../lib/menu.js";
-import { may, status } from "../lib/store.js";
+import { may, query, status } from "../lib/store.js";
 import { changeZone } from "../lib/zone.js";
 import { drainStorage } from "./drain.js";
 import { lunMenuItems } from "./luns.js";
 
 /** @typedef {import("./types.js").Storage} Storage */
+
+/** The command takes the name of a storage that is there. @param {string | undefined} typed @param {Storage} [automatic] */
+function nameField(typed, automatic) {
+    /** @type {Storage[]} */
+    const all = query({ verb: "storage list" }).data?.storages ?? [];
+    const isTaken = all.some((one) => !one.automatic && one.name === typed?.trim());
+    const help = isTaken ? "The cluster has a storage of this name. Adding it again replaces its settings." : undefined;
+    return textField("name", "Name", { required: true, value: automatic?.name, help });
+}
 
 /** @param {Storage} [storage] an automatic one, which gets a name and stays */
 export function addStorage(storage) {
@@ -21,8 +30,8 @@ export function addStorage(storage) {
     openDialog({
         title: "Add storage",
         label: "Add",
-        body: () => [
-            textField("name", "Name", { required: true, value: storage?.name }),
+        body: (values) => [
+            nameField(values.name, storage),
             textField("place", "Folder", { required: true, value: storage?.place, help: "The same path on every host, such as /srv/vms." }),
             textField("nfs", "NFS export", { help: "SERVER:/EXPORT, if the cluster is to mount it. Empty for a folder that you mount." }),
             checkField("local", "Local: each host has this folder for itself, and its VMs fail over only to a replica"),
@@ -47,8 +56,8 @@ export function addCephPool(storage) {
     openDialog({
         title: "Add Ceph pool",
         label: "Add",
-        body: () => [
-            textField("name", "Name", { required: true, value: storage?.name }),
+        body: (values) => [
+            nameField(values.name, storage),
             textField("monitors", "Monitors", { required: true, help: "Names or addresses: mon1, mon2, mon3" }),
             textField("pool", "Pool", { required: true, value: storage?.place.slice("rbd:".length) }),
             textField("user", "User", { required: true }),

@@ -228,6 +228,10 @@ def test_storage(lab: Lab, cluster: Cluster, page: Browser) -> None:
     page.click("checkbox", "host3")
     submit(page, "Add")
     assert cluster.json("storage", "show", "fast")["storages"][0]["only_hosts"] == ["host1", "host2"]
+    page.click("button", "Add storage")
+    page.fill("Name", "fast")
+    page.wait_text("replaces its settings", "dialog")
+    press(page, "Cancel")
     cluster.run(*"vm create big --memory 32M --disk 900T --folder /srv/vms/fast --stopped --force --wait".split())
     page.wait_text("900 TiB", "table", "Storages")
     page.click("button", "If the hosts were lost")
