@@ -119,6 +119,35 @@ static void stop_follower(struct cluster *c, struct vm *vm, const struct rule *b
 		stop(c, vm, WHY(NEEDS, .subject = leader->name));
 }
 
+/* Is it being shut down to start elsewhere, or can it spare `vm` a restart by leaving live? */
+static bool rival_goes(struct cluster *c, const struct vm *rival, const struct vm *vm)
+{
+	hv_node_id target;
+	enum fit fit;
+
+	if (rival->relocating)
+		return rival->prefer && rival->prefer != rival->node;
+	if (vm->live_migration || !rival->live_migration || rival->priority != vm->priority ||
+	    rival->group || rules_tied(rival) || !may_move(c, rival) || moves_enough(c, rival))
+		return false;
+	fit = placement_pick(c, rival, true, &target);
+	return fit == FIT_OK || fit == FIT_BUSY;
+}
+
+/* The broken rule is mended without a move of `vm`. */
+static bool rivals_go(struct cluster *c, const struct vm *vm, const struct rule *broken)
+{
+	if (broken->kind != HV__RULE_KIND__RULE_APART || !gate_open(c, GATE_RESTART_MOVES))
+		return false;
+	for (size_t i = 0; i < broken->n_vms; i++) {
+		const struct vm *rival = broken->members[i];
+
+		if (rival != vm && vm_goes_to(rival) == vm->node && !rival_goes(c, rival, vm))
+			return false;
+	}
+	return true;
+}
+
 /* It is moved to repair what is broken, or to where its rules are better off. */
 static void move_alone(struct cluster *c, struct vm *vm, const struct rule *broken)
 {
@@ -126,7 +155,7 @@ static void move_alone(struct cluster *c, struct vm *vm, const struct rule *brok
 	enum fit fit = placement_pick(c, vm, true, &target);
 	struct standing here, there;
 
-	if (broken && rivals_leave(c, vm, broken))
+	if (broken && (rivals_leave(c, vm, broken) || rivals_go(c, vm, broken)))
 		return;
 	if (fit != FIT_OK) {
 		if (fit != FIT_BUSY && broken && broken->kind == HV__RULE_KIND__RULE_FOLLOW)

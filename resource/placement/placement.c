@@ -259,20 +259,23 @@ static enum fit fit_with_group(const struct cluster *c, const struct vm *vm, con
 	return fit == FIT_OK && avoids ? FIT_AVOIDED : fit;
 }
 
-static bool is_expected(const struct vm *other, const struct vm *vm, const struct node *n)
+static bool is_expected(const struct vm *other, const struct vm *vm, const struct node *n,
+			bool any_priority)
 {
 	return other != vm && other->prefer == n->id && other->node != n->id &&
-	       other->priority >= vm->priority && (!vm->group || other->group != vm->group);
+	       (any_priority || other->priority >= vm->priority) &&
+	       (!vm->group || other->group != vm->group);
 }
 
 /* Else two VMs that want the same room would stop in turns, and neither would ever get it. */
 static void add_stopped(const struct cluster *c, const struct vm *vm, const struct node *n,
-			struct load *load)
+			bool any_priority, struct load *load)
 {
 	for (size_t i = 0; i < c->ready.count; i++) {
 		const struct vm *other = c->ready.items[i];
 
-		if (!other->reserved && !other->relocating && is_expected(other, vm, n))
+		if (!other->reserved && !other->relocating &&
+		    is_expected(other, vm, n, any_priority))
 			load_add_rival(load, vm, other);
 	}
 }
@@ -281,14 +284,17 @@ static void add_stopped(const struct cluster *c, const struct vm *vm, const stru
 static void add_expected(const struct cluster *c, const struct vm *vm, const struct node *n,
 			 struct load *load)
 {
-	if (vm->node && !vm->live_migration && gate_open(c, GATE_STOCK))
-		add_stopped(c, vm, n, load);
+	/* A VM that runs can wait for other room, however important it is. */
+	bool yields = vm_is_up(vm) && gate_open(c, GATE_RESTART_MOVES);
+
+	if (yields || (vm->node && !vm->live_migration && gate_open(c, GATE_STOCK)))
+		add_stopped(c, vm, n, yields, load);
 	if (!c->relocating.count || !gate_open(c, GATE_RELOCATE_ROOM))
 		return;
 	for (size_t i = 0; i < c->relocating.count; i++) {
 		const struct vm *other = c->relocating.items[i];
 
-		if (is_expected(other, vm, n))
+		if (is_expected(other, vm, n, yields))
 			load_add_rival(load, vm, other);
 	}
 }

@@ -61,6 +61,21 @@ static bool is_leaving(const struct vm *vm, hv_node_id node)
 	return vm->node == node && vm->target && vm->target != node;
 }
 
+/*
+ * `other` is being shut down, or has just been, to start on this node, and would stay down without it. As with room,
+ * only a waiting VM of higher priority comes first.
+ */
+static bool restarts_on(const struct cluster *c, const struct vm *other, hv_node_id node,
+			const struct vm *vm)
+{
+	if (other->prefer != node || other->intent != INTENT_STARTED ||
+	    !gate_open(c, GATE_RESTART_MOVES))
+		return false;
+	if (vm->node)
+		return vm_goes_to(vm) != node && (other->relocating || other->state == VM_PENDING);
+	return other->relocating && vm->reserved != node && other->priority >= vm->priority;
+}
+
 static const struct rule *forbids(const struct cluster *c, const struct vm *vm, hv_node_id node,
 				  bool later)
 {
@@ -69,10 +84,14 @@ static const struct rule *forbids(const struct cluster *c, const struct vm *vm, 
 
 		if (!KIND(r, APART) || !r->hard)
 			continue;
-		for (size_t k = 0; k < r->n_vms; k++)
-			if (r->members[k] != vm && vm_occupies(c, r->members[k], node) &&
-			    !(later && is_leaving(r->members[k], node)))
+		for (size_t k = 0; k < r->n_vms; k++) {
+			const struct vm *other = r->members[k];
+			bool stays =
+			    vm_occupies(c, other, node) && !(later && is_leaving(other, node));
+
+			if (other != vm && (stays || restarts_on(c, other, node, vm)))
 				return r;
+		}
 	}
 	return rule_excludes(vm, node);
 }

@@ -231,6 +231,7 @@
 	X(DRAIN_CLAIMS, 20, "a drain waits until the host holds nothing on a shared LUN")          \
 	X(MIGRATE_AHEAD, 20, "a drain prepares the next VM while the former ones finish")          \
 	X(RECOVERY_DEADLINE, 20, "a recovery whose list never arrives ends")                       \
+	X(RESTART_MOVES, 20, "rules and other moves heed a VM that moves by a restart")            \
 	X(TRASH, 19, "the trash")                                                                  \
 	X(WHOLE_UNDO, 20, "'trash restore --swap' and '--start', and the return of a VM's ties")   \
 	X(COMPARE_FOR_BACKUP, 20,                                                                  \

@@ -498,3 +498,85 @@ Test(brain_rules, a_leader_hears_when_its_follower_is_locked_or_let_go)
 	cr_assert(vm(w, "b")->uneasy);
 	world_free(w);
 }
+
+/* ---- moves by a restart */
+
+/* `gpu` is on host1, and can only restart on host2. */
+static struct world *restart_world(uint32_t level)
+{
+	struct world *w = world_of_level(3, level);
+
+	running_vm(w, "gpu", 1);
+	running_vm(w, "web", 3);
+	vm_set(w, "gpu", "live_migration", "off");
+	rule_add(w, "only", NODES, "gpu", "host1 host2", true);
+	return w;
+}
+
+Test(brain_rules, a_rival_does_not_take_the_host_for_which_a_vm_is_being_stopped)
+{
+	for (uint32_t level = 19; level <= 20; level++) {
+		struct world *w = restart_world(level);
+
+		rule_add(w, "apart", APART, "gpu web", "", true);
+		node_drain(w, "host1");
+		assert_vm(w, "gpu", VM_STOPPING, 1);
+		vm_migrate(w, "web", "host2");
+		cr_assert_eq(w->rc, level == 19 ? HV_OK : HV_REFUSED, "%s", w->text);
+		rule_add(w, "home", NODES, "web", "host2", false);
+		assert_quiet(w);
+		assert_vm(w, "gpu", level == 19 ? VM_BLOCKED : VM_RUNNING, level == 19 ? 0 : 2);
+		world_free(w);
+	}
+}
+
+Test(brain_rules, a_running_vm_of_higher_priority_does_not_take_that_room_either)
+{
+	for (uint32_t level = 19; level <= 20; level++) {
+		struct world *w = restart_world(level);
+
+		vm_stop(w, "web", true);
+		all_succeed(w);
+		vm_add(w, "big", node(w, 2)->mem_mib - vm(w, "gpu")->mem_mib + 1, 100, false);
+		vm_start(w, "big", "host3");
+		all_succeed(w);
+		node_drain(w, "host1");
+		rule_add(w, "home", NODES, "big", "host2", false);
+		assert_quiet(w);
+		assert_vm(w, "gpu", level == 19 ? VM_BLOCKED : VM_RUNNING, level == 19 ? 0 : 2);
+		world_free(w);
+	}
+}
+
+Test(brain_rules, of_two_equal_rivals_the_one_leaves_that_need_not_restart)
+{
+	for (uint32_t level = 19; level <= 20; level++) {
+		struct world *w = world_of_level(3, level);
+
+		running_vm(w, "a", 1);
+		running_vm(w, "b", 1);
+		vm_set(w, "b", "live_migration", "off");
+		rule_add(w, "apart", APART, "a b", "", true);
+		assert_vm(w, "a", VM_MIGRATING, 1);
+		assert_vm(w, "b", level == 19 ? VM_STOPPING : VM_RUNNING, 1);
+		assert_quiet(w);
+		world_free(w);
+	}
+}
+
+Test(brain_rules, a_rival_that_leaves_by_a_restart_is_no_reason_to_restart_too)
+{
+	struct world *w = count_world(3);
+
+	running_vm(w, "a", 1);
+	running_vm(w, "b", 1);
+	vm_set(w, "a", "live_migration", "off");
+	vm_set(w, "b", "live_migration", "off");
+	rule_add(w, "apart", APART, "a b", "", true);
+	assert_vm(w, "b", VM_STOPPING, 1);
+	assert_vm(w, "a", VM_RUNNING, 1);
+	assert_quiet(w);
+	assert_vm(w, "a", VM_RUNNING, 1);
+	cr_assert_neq(vm(w, "b")->node, 1);
+	world_free(w);
+}
