@@ -3,6 +3,8 @@
 
 #include "resource/placement/fitness.h"
 #include "resource/placement/rule.h"
+#include "resource/placement/storage.h"
+#include "resource/state/level.h"
 
 #define FAMILY_MAX 64 /* of a larger one the rest is not asked */
 
@@ -105,6 +107,36 @@ int64_t followers_left_behind(const struct cluster *c, const struct vm *vm, hv_n
 		lonely += (int64_t)(u->end - u->begin);
 	}
 	return lonely;
+}
+
+/* Unlike unit_may(), this counts on rivals that leave, and on local disks that move along. */
+static bool can_come(const struct cluster *c, const struct vm *vm, const struct node *n)
+{
+	return !rule_forbids_later(c, vm, n->id) && !placement_pinned(vm) &&
+	       !storage_lacking_group(c, vm, n, NULL) &&
+	       fitness_bar(c, vm, n, vm->live_migration, NULL) <= BAR_VERDICT;
+}
+
+const struct vm *followers_stranded(const struct cluster *c, const struct vm *vm, hv_node_id node)
+{
+	const struct node *n = cluster_node(c, node);
+	struct load load = {0};
+	struct family f;
+
+	if (!vm->n_rules || !n || !gate_open(c, GATE_FOLLOWERS_HOLD))
+		return NULL;
+	gather(&f, vm);
+	for (size_t i = 0; i < f.n_vms; i++) {
+		const struct vm *m = f.vms[i];
+		bool follows = i >= f.units[0].end;
+
+		if (!vm_is_up(m) || vm_goes_to(m) != vm->node)
+			continue;
+		load_add(&load, m, +1);
+		if (follows && (!can_come(c, m, n) || placement_room(c, n, &load) != FIT_OK))
+			return m;
+	}
+	return NULL;
 }
 
 struct load followers_load(const struct vm *vm, hv_node_id node)

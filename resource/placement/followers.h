@@ -16,6 +16,11 @@
  * nobody is drawn to a node because the others are not there yet.
  */
 int64_t followers_left_behind(const struct cluster *c, const struct vm *vm, hv_node_id node);
+/*
+ * One of them that runs beside the VM, and would have to stop if the VM moved to this node. NULL: none,
+ * also while GATE_FOLLOWERS_HOLD is closed.
+ */
+const struct vm *followers_stranded(const struct cluster *c, const struct vm *vm, hv_node_id node);
 /* What those of them that are on this node give back if they leave it. */
 struct load followers_load(const struct vm *vm, hv_node_id node);
 

@@ -580,3 +580,59 @@ Test(brain_rules, a_rival_that_leaves_by_a_restart_is_no_reason_to_restart_too)
 	cr_assert_neq(vm(w, "b")->node, 1);
 	world_free(w);
 }
+
+/* ---- followers that cannot come along */
+
+static struct world *tied_follower_world(uint32_t level)
+{
+	struct world *w = world_of_level(3, level);
+
+	running_vm(w, "lead", 1);
+	running_vm(w, "tail", 1);
+	rule_add(w, "follow", FOLLOW, "tail lead", "", true);
+	rule_add(w, "only", NODES, "tail", "host1", true);
+	return w;
+}
+
+Test(brain_rules, a_drain_is_held_by_a_follower_that_cannot_come_along)
+{
+	struct world *w = tied_follower_world(20);
+
+	node_drain(w, "host1");
+	assert_quiet(w);
+	assert_vm(w, "lead", VM_RUNNING, 1);
+	assert_vm(w, "tail", VM_RUNNING, 1);
+	cr_assert_eq(node(w, 1)->reason.code, REASON_HELD);
+
+	vm_stop(w, "tail", false);
+	assert_quiet(w);
+	cr_assert_eq(node(w, 1)->admin, NODE_MAINTENANCE);
+	world_free(w);
+}
+
+Test(brain_rules, a_leader_is_not_migrated_away_from_such_a_follower)
+{
+	struct world *w = tied_follower_world(20);
+
+	vm_migrate(w, "lead", "host2");
+	cr_assert_eq(w->rc, HV_REFUSED, "%s", w->text);
+	vm_migrate(w, "lead", "");
+	cr_assert_eq(w->rc, HV_REFUSED, "%s", w->text);
+	world_free(w);
+}
+
+Test(brain_rules, a_leader_leaves_it_at_a_shutdown_and_below_the_level)
+{
+	for (uint32_t level = 19; level <= 20; level++) {
+		struct world *w = tied_follower_world(level);
+
+		if (level == 19)
+			node_drain(w, "host1");
+		else
+			node_shutdown(w, "host1", false);
+		assert_vm(w, "lead", VM_MIGRATING, 1);
+		assert_quiet(w);
+		assert_vm(w, "tail", VM_BLOCKED, 0);
+		world_free(w);
+	}
+}

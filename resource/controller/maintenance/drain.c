@@ -8,6 +8,7 @@
 #include "resource/controller/vm/obstacle.h"
 #include "resource/controller/task/restore.h"
 #include "resource/controller/vm/vm_machine.h"
+#include "resource/placement/followers.h"
 #include "resource/placement/placement.h"
 #include "resource/placement/rule.h"
 #include "resource/state/journal.h"
@@ -30,6 +31,17 @@ static enum drain_item rests(const struct cluster *c, const struct vm *vm, char 
 	return vm->migrate_attempts >= c->tuning.drain_tries
 		   ? stuck(ret_why, why_compared(c, why_same(&vm->reason)))
 		   : ITEM_MOVING;
+}
+
+/* A host that goes down stops a follower anyway, so its leader leaves. */
+static enum drain_item has_target(const struct cluster *c, const struct node *n,
+				  const struct vm *vm, hv_node_id target, char **ret_why)
+{
+	const struct vm *left = n->leaving == NODE_STAYS ? followers_stranded(c, vm, target) : NULL;
+
+	return left ? stuck(ret_why, hv_xasprintf("VM %s must stay with it, and cannot come along",
+						  left->name))
+		    : ITEM_READY;
 }
 
 enum drain_item drain_item(const struct cluster *c, const struct node *n, const struct vm *vm,
@@ -59,7 +71,7 @@ enum drain_item drain_item(const struct cluster *c, const struct node *n, const 
 		return rests(c, vm, ret_why);
 	fit = placement_pick(c, vm, vm->live_migration, &target);
 	if (fit == FIT_OK)
-		return ITEM_READY;
+		return has_target(c, n, vm, target, ret_why);
 	if (fit == FIT_BUSY)
 		return ITEM_MOVING;
 	if (fit == FIT_AVOIDED && vm->retry_us && !obstacles_hold(vm))

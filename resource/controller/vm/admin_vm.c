@@ -13,6 +13,7 @@
 #include "resource/controller/vm/whereabouts.h"
 #include "resource/placement/cpu_vendor.h"
 #include "resource/placement/fitness.h"
+#include "resource/placement/followers.h"
 #include "resource/placement/local_disks.h"
 #include "resource/placement/placement.h"
 #include "resource/placement/rule.h"
@@ -355,6 +356,7 @@ struct answer admin_migrate_guest(struct cluster *c, const char *actor, struct v
 	uint32_t how = cmd->save && gate_open(c, GATE_VM_SAVE) ? OP_F_SAVE : 0;
 	uint32_t cross = n && cmd->force && gate_open(c, GATE_CPU_VENDOR) ? OP_F_CROSS : 0;
 	hv_node_id placed = 0;
+	const struct vm *left;
 	struct answer a;
 	enum fit fit;
 
@@ -383,6 +385,11 @@ struct answer admin_migrate_guest(struct cluster *c, const char *actor, struct v
 		return answer_no(HV_NO_CAPACITY, "hvcluster host list",
 				 "no other host can take " SUBJECT ": %s", vm->name, text);
 	}
+	left = followers_stranded(c, vm, n ? n->id : placed);
+	if (left)
+		return answer_no(HV_REFUSED, "stop that VM first, or see 'hvcluster rule list'",
+				 "VM %s must stay with " SUBJECT ", and cannot run on %s",
+				 left->name, vm->name, node_name(c, n ? n->id : placed));
 	prepare_to_migrate(c, vm, asked(actor));
 	if (vm->group) {
 		n = n ? n : node_get(c, placed);
