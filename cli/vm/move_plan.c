@@ -129,12 +129,16 @@ static void take_target(Hv__MovePlan *plan, const char *to)
 	}
 }
 
+static bool is_move(const Hv__WhatIfVm *vm)
+{
+	return vm && *vm->to && strcmp(vm->to, vm->from) != 0 && !*vm->reason;
+}
+
 static void take_forecast(Hv__MovePlan *plan, const Hv__WhatIfResponse *forecast)
 {
 	const Hv__WhatIfVm *vm = outcome_of(forecast, plan->vm);
-	bool moves = vm && *vm->to && strcmp(vm->to, vm->from) != 0 && !*vm->reason;
 
-	if (moves)
+	if (is_move(vm))
 		take_target(plan, vm->to);
 	else
 		block_free_targets(plan, *forecast->refusal  ? forecast->refusal
@@ -290,6 +294,42 @@ static enum hv_rc add_awaited_work(struct cli *cli, Hv__DrainPlan *drain)
 	return rc;
 }
 
+/*
+ * A forecast begins when the work under way has ended, and names each VM that is on the host then.
+ * The others are no business of the drain.
+ */
+static void drop_leaving(struct cli *cli, Hv__DrainPlan *drain, const Hv__WhatIfResponse *forecast)
+{
+	size_t kept = 0;
+
+	if (*forecast->refusal || forecast->n_vms != forecast->vms_total)
+		return;
+	for (size_t i = 0; i < drain->n_vms; i++) {
+		if (outcome_of(forecast, drain->vms[i]->vm)) {
+			drain->vms[kept++] = drain->vms[i];
+			continue;
+		}
+		if (!cli->options.json)
+			out_printf(&cli->out, PLAIN, "%s is leaving the host already.\n",
+				   drain->vms[i]->vm);
+		message_freep(&drain->vms[i]);
+	}
+	drain->n_vms = kept;
+}
+
+/* `vm migrate` is refused while a VM is busy, as when it arrives. A drain waits for that. */
+static void await_busy(Hv__MovePlan *plan, const Hv__WhatIfResponse *forecast)
+{
+	const Hv__WhatIfVm *vm = outcome_of(forecast, plan->vm);
+
+	if (!*plan->refusal || plan->n_targets || !is_move(vm))
+		return;
+	MESSAGE_APPEND(plan, targets, MESSAGE_NEW(move_target));
+	message_set(&plan->targets[0]->node, vm->to);
+	message_set(&plan->targets[0]->unchecked, plan->refusal);
+	message_set(&plan->refusal, "");
+}
+
 enum hv_rc drain_dry_run(struct cli *cli, Hv__Command *command)
 {
 	_cleanup_message_ Hv__DrainPlan *drain = MESSAGE_NEW(drain_plan);
@@ -317,7 +357,9 @@ enum hv_rc drain_dry_run(struct cli *cli, Hv__Command *command)
 		rc = add_awaited_work(cli, drain);
 	if (rc != HV_OK)
 		return rc;
+	drop_leaving(cli, drain, forecast->what_if);
 	for (size_t i = 0; i < drain->n_vms; i++) {
+		await_busy(drain->vms[i], forecast->what_if);
 		take_forecast(drain->vms[i], forecast->what_if);
 		drain->possible = drain->possible && drain->vms[i]->possible;
 	}

@@ -104,3 +104,17 @@ Test(cli_plans, a_drain_names_the_vm_on_another_host_that_restarts)
 	must_have(out, "VM web restarts on host2");
 	must_end_with(out, "nas can move. Nothing was changed.\n");
 }
+
+Test(cli_plans, a_vm_that_is_leaving_already_does_not_hold_a_drain)
+{
+	vm_migrate(w, "web", "host3");
+	must_have(types("host drain host2 --dry-run", HV_OK)->out,
+		  "web is leaving the host already");
+}
+
+Test(cli_plans, nor_does_one_that_is_arriving)
+{
+	vm_migrate(w, "web", "host3");
+	must_end_with(types("host drain host3 --dry-run", HV_OK)->out,
+		      "web can move. Nothing was changed.\n");
+}
