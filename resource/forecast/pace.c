@@ -48,7 +48,21 @@ static void add(struct pace *p, enum pace_kind kind, uint64_t began_us, uint64_t
 	p->units[kind] += units;
 }
 
-static void add_failover(struct pace *p, const struct failover *f)
+/* Starts may also have waited for the proofs of other hosts. */
+static uint64_t last_proof_us(const struct cluster *c, const struct failover *f, uint64_t until_us)
+{
+	uint64_t last_us = f->fenced_us;
+
+	for (size_t i = 0; last_us && i < cluster_failover_count(c); i++) {
+		uint64_t us = cluster_failover_at(c, i)->fenced_us;
+
+		if (us <= until_us)
+			last_us = MAX(last_us, us);
+	}
+	return last_us;
+}
+
+static void add_failover(struct pace *p, const struct cluster *c, const struct failover *f)
 {
 	uint64_t first_us = UINT64_MAX;
 
@@ -62,14 +76,14 @@ static void add_failover(struct pace *p, const struct failover *f)
 			first_us = vm->decided_us;
 	}
 	if (first_us <= f->fenced_us + LOCK_WAIT_MAX_US)
-		add(p, PACE_LOCK, f->fenced_us, first_us + 1, 1);
+		add(p, PACE_LOCK, last_proof_us(c, f, first_us), first_us + 1, 1);
 }
 
 void pace_measure(const struct cluster *c, struct pace *ret)
 {
 	*ret = (struct pace){.migration_fixed_us = MIGRATION_FIXED_US};
 	for (size_t i = 0; i < cluster_failover_count(c); i++)
-		add_failover(ret, cluster_failover_at(c, i));
+		add_failover(ret, c, cluster_failover_at(c, i));
 	for (size_t i = 0; i < cluster_op_count(c); i++) {
 		const struct operation *op = cluster_op_at(c, i);
 

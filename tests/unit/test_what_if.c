@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The forecast: what the cluster would do, and which VMs would stay down. */
+#include "resource/forecast/pace.h"
 #include "resource/forecast/protection.h"
 #include "resource/forecast/what_if.h"
 #include "tests/unit/brain_rules.h"
@@ -400,5 +401,21 @@ Test(what_if, a_drain_that_runs_already_still_has_its_moves)
 	a = if_drained(w, "host1");
 	assert_change(a, 0, "web1", WHAT_IF_MIGRATED, 2);
 	what_if_free(a);
+	world_free(w);
+}
+
+Test(what_if, the_wait_for_another_hosts_proof_is_no_wait_for_a_lock)
+{
+	struct world *w = world_with_web1(4, 4);
+	struct pace pace;
+
+	view(w, "12", "", true);
+	fence_result(w, 4, HV_OK);
+	tick(w, 40000);
+	assert_vm(w, "web1", VM_PENDING, 0);
+	fence_result(w, 3, HV_OK);
+	all_succeed(w);
+	pace_measure(w->c, &pace);
+	cr_assert_lt(pace_lock_us(&pace), HV_US_PER_S);
 	world_free(w);
 }
