@@ -67,6 +67,23 @@ static bool is_answered(const struct cluster *c, const struct operation *op)
 	       node_is_member(cluster_node(c, op->node)) && !is_hopeless(c, op);
 }
 
+static bool fails_tests(const struct cluster *c, const struct node *victim,
+			const struct fence_device *d)
+{
+	bool failed = false;
+
+	for (size_t i = 0; i < d->n_paths; i++) {
+		const struct node *by = cluster_node(c, d->paths[i].node);
+
+		if (!by || by == victim || !node_is_member(by))
+			continue;
+		if (d->paths[i].rc == HV_OK)
+			return false;
+		failed = true;
+	}
+	return failed;
+}
+
 static bool device_is_dead(const struct rehearsal *r, const struct operation *op)
 {
 	bool by_device = op->kind == OP_FENCE && !(op->flags & (OP_F_WATCHDOG | OP_F_VACANT));
@@ -74,6 +91,10 @@ static bool device_is_dead(const struct rehearsal *r, const struct operation *op
 
 	if (!n || zone_same(n->zone, r->dark_zone))
 		return n != NULL;
+	for (size_t k = 0; r->heeds_tests && k < n->n_devices; k++)
+		if (strcmp(n->devices[k]->name, op->device) == 0 &&
+		    fails_tests(r->c, n, n->devices[k]))
+			return true;
 	for (size_t i = 0; i < r->n_dead_bmcs; i++)
 		for (size_t k = 0; r->dead_bmcs[i] == n->id && k < n->n_devices; k++)
 			if (strcmp(n->devices[k]->name, op->device) == 0)
@@ -89,6 +110,7 @@ static void add_job(struct rehearsal *r, const struct operation *op)
 	if (!is_answered(r->c, op))
 		return;
 	dead = device_is_dead(r, op);
+	r->met_dead_device |= dead;
 	/* The brain would try dead devices for ever: one pass over them is enough. */
 	if (dead && op->attempt > cluster_node(r->c, op->victim)->n_devices)
 		return;
@@ -408,7 +430,7 @@ static bool answer_search(struct rehearsal *r)
 static bool waits_for_time(const struct rehearsal *r)
 {
 	const struct cluster *c = r->c;
-	bool overtaken = r->n_dead_bmcs || r->dark_zone; /* devices, by the watchdog */
+	bool overtaken = r->n_dead_bmcs || r->dark_zone || r->met_dead_device; /* by the watchdog */
 
 	for (size_t i = 0; i < c->n_nodes; i++)
 		if (c->nodes[i]->deadline_us && (c->nodes[i]->state == NODE_LOST ||

@@ -26,6 +26,8 @@ struct rehearsal {
 	const hv_node_id *dead_bmcs;	    /* of these hosts */
 	size_t n_dead_bmcs;
 	const char *dark_zone; /* none of its fence devices answers; may be NULL */
+	bool heeds_tests;      /* nor does a device that has failed the members' latest tests */
+	bool met_dead_device;
 	/*
 	 * A zone has thousands of VMs, and each step looks at all that wait. So results of one moment
 	 * share a step. If times do not matter either, a VM that has a reservation runs at once.

@@ -374,6 +374,7 @@ struct what_if *what_if_ask(const struct image *state, const struct what_if_ques
 	in.r.dead_bmcs = q->lose;
 	in.r.n_dead_bmcs = q->dead_bmcs ? q->n_lose : 0;
 	in.r.dark_zone = q->zone;
+	in.r.heeds_tests = q->n_lose && !q->proven;
 	in.r.in_waves = q->zone != NULL;
 	in.r.untimed = q->proven;
 	in.r.on_done = on_done;

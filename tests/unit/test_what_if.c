@@ -404,6 +404,36 @@ Test(what_if, a_drain_that_runs_already_still_has_its_moves)
 	world_free(w);
 }
 
+static void fail_fence_test(struct world *w)
+{
+	fence_test(w, "host3", "bmc");
+	result_of(w, op(w, w->op), HV_TIMEOUT, UNKNOWN, "no answer");
+}
+
+Test(what_if, a_device_that_has_failed_its_test_gives_no_proof)
+{
+	struct world *w = world_with_web1(3, 3);
+	struct what_if *a;
+
+	fail_fence_test(w);
+	a = if_lost(w, 3);
+	cr_assert_str_eq(a->fences[0].how, "bmc", "another host still reaches it");
+	what_if_free(a);
+
+	fail_fence_test(w);
+	a = if_lost(w, 3);
+	cr_assert_null(a->fences[0].how);
+	assert_change(a, 0, "web1", WHAT_IF_DOWN, 0);
+	what_if_free(a);
+
+	watchdog(w, 3, true);
+	a = if_lost(w, 3);
+	cr_assert_str_eq(a->fences[0].how, "watchdog");
+	cr_assert_eq(a->vms[0].change, WHAT_IF_STARTED);
+	what_if_free(a);
+	world_free(w);
+}
+
 Test(what_if, the_wait_for_another_hosts_proof_is_no_wait_for_a_lock)
 {
 	struct world *w = world_with_web1(4, 4);
