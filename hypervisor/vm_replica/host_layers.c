@@ -3,6 +3,7 @@
 
 #include "base/child.h"
 #include "base/file.h"
+#include "base/text.h"
 #include "hypervisor/backup/bitmap_layers.h"
 #include "hypervisor/definition/bases.h"
 #include "hypervisor/storage/image.h"
@@ -15,6 +16,7 @@
 #include <unistd.h>
 
 #define STALL_MINUTES 10
+#define STRAY "found-"
 
 struct header {
 	bool is_image;
@@ -192,6 +194,59 @@ static const char *present_path(const struct host_file *f)
 	return file_exists(f->own) ? f->own : f->old;
 }
 
+/* Takes the file if it is an overlay on one of `all` that no VM has. */
+static bool take_stray(const Hv__ReplicaDuty *duty, struct host_files *all, struct host_file stray)
+{
+	_cleanup_free_ char *own = stray.own, *old = stray.old, *base = NULL, *why = NULL;
+	char *path = (char *)present_path(&stray);
+	struct stat st;
+
+	if (find(all, own) || lstat(path, &st) != 0 || !S_ISREG(st.st_mode))
+		return false;
+	base = header_of(path).base;
+	if (!find(all, base) || find(all, base)->stays || (why = ask_others(duty, &path, 1, true)))
+		return false;
+	all->at = hv_xrealloc(all->at, all->count + 1, sizeof(*all->at));
+	all->at[all->count++] =
+	    (struct host_file){.own = steal_ptr(own), .old = steal_ptr(old), .is_disk = true};
+	return true;
+}
+
+/* Looks beside a disk, and where an interrupted chore has put what it found. True: one was taken. */
+static bool take_strays_beside(const Hv__ReplicaDuty *duty, struct host_files *all, size_t disk)
+{
+	_cleanup_free_ char *folder = path_parent(all->at[disk].own);
+	_cleanup_free_ char *old_folder = path_parent(all->at[disk].old);
+	bool any = false;
+
+	for (int is_old = 0; is_old < 2; is_old++) {
+		_cleanup_closedir_ DIR *dir = opendir(is_old ? old_folder : folder);
+
+		for (const struct dirent *e; dir && (e = readdir(dir));) {
+			const char *name = is_old ? text_after(e->d_name, STRAY) : e->d_name;
+
+			if (name && text_ends(name, ".qcow2"))
+				any |= take_stray(
+				    duty, all,
+				    (struct host_file){
+					.own = path_join(folder, name),
+					.old = hv_xasprintf("%s/" STRAY "%s", old_folder, name)});
+		}
+	}
+	return any;
+}
+
+/*
+ * After a forced quorum the log may lack this host's latest snapshots. Their overlays have the VM's last
+ * writes here, and would otherwise lie on the disk that takes their base's path.
+ */
+static void take_strays(const Hv__ReplicaDuty *duty, struct host_files *all, size_t n_own)
+{
+	for (size_t i = 0; i < n_own; i++)
+		while (all->at[i].is_disk && take_strays_beside(duty, all, i))
+			progress_beat();
+}
+
 /* The VM's files, and then those of its snapshots: overlays before their bases, with a number each. */
 static struct host_files with_snapshot_files(const Hv__ReplicaDuty *duty)
 {
@@ -287,6 +342,7 @@ char *host_set_aside(const Hv__ReplicaDuty *duty, const struct host_files *files
 	char *problem = NULL;
 
 	find_needed(duty, &all, files->count, &problem);
+	take_strays(duty, &all, files->count);
 	follow_bases(&all, &problem);
 	HOST_FILES_EACH (f, &all) {
 		_cleanup_free_ char *firmware = hv_xasprintf("%s" FIRMWARE_SUFFIX, f->own);

@@ -10,7 +10,7 @@ import pytest
 
 from drills.phases import processes, send
 from labkit import PATIENCE, wait_until
-from local_disks import OWN, Writer, add_storage, files, refused
+from local_disks import OWN, Writer, add_storage, files, on_host, refused
 from recorder import Recorder, records_in
 from test_host_replica import bring_back, cut, replica, replicated, wait_protection, wait_replica, wait_round
 from test_roll import write_program
@@ -190,3 +190,27 @@ def test_a_thin_clone_with_snapshots_goes_through_a_roll_a_shutdown_and_a_power_
     assert "golden-vda" not in cluster.run("vm", "show", "db", "--xml").stdout
     cluster.run("vm", "stop", "db", "--force", "--wait")
     assert len(records_in(disk_of(cluster))) >= found
+
+
+@pytest.mark.hosts(2)
+def test_old_disks_have_the_overlay_that_a_forced_quorum_has_forgotten(lab, cluster):
+    db = replicated(cluster, "--max-loss", "10m")
+    wait_protection(cluster, "protected")
+    cluster.host = "host1"
+    cut(cluster, "host2")
+    cluster.run("vm", "snapshot", "create", "db", "late", "--wait")
+    assert "deletes the reverted state" in said(cluster.run("vm", "snapshot", "revert", "db", "late", "--dry-run"))
+    db.write()
+    latest = disk_of(cluster)
+    lab.off("host1")
+    lab.on("host2")
+    cluster.host = "host2"
+    wait_until(lambda: not cluster.run("quorum", "force", "--off", "host1", "--yes", check=False).returncode, PATIENCE, "the force")
+    cluster.wait_running(["db"])
+    bring_back(cluster, "host1")
+    wait_protection(cluster, "protected")
+    [found] = on_host(lab, "host1", OWN).glob("before-failover-*/found-*")
+    assert read(lab, "host1", f"{OWN}/{found.parent.name}/{found.name}") == latest
+    assert not list(on_host(lab, "host1", OWN).glob("db*.qcow2"))
+    cluster.run("replica", "discard", "db", "--yes", "--wait")
+    assert not found.exists()
