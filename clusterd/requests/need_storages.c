@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/need_storages.h"
 
+#include "clusterd/requests/vm_xml.h"
 #include "hypervisor/definition/places.h"
 #include "proto/message.h"
 #include "resource/placement/fitness.h"
+#include "resource/placement/local_disks.h"
 #include "resource/placement/storage.h"
 #include "resource/state/roll.h"
 
@@ -224,4 +226,42 @@ void need_storages_add_for(const struct cluster *c, const struct vm *vm, Hv__Nee
 		if (it->made && it->deleting && strcmp(it->uuid, vm->uuid) == 0)
 			return;
 	need_storages_add(c, q, host);
+}
+
+/* ---- before a command */
+
+/* As vm-files judges it: a disk in a VM's own folder lies on nothing that its definition does not name. */
+static char *unseen_disk(const struct cluster *c, const struct vm *other)
+{
+	_cleanup_kept_ struct kept_list kept = {0};
+	_cleanup_free_ char *xml = NULL, *why = NULL;
+	size_t len;
+
+	if (!vm_xml(other, &xml, &len, &why))
+		return NULL;
+	kept_read(xml, len, &kept);
+	for (const struct kept *k = kept.at; k < kept.at + kept.count; k++) {
+		_cleanup_free_ char *folder = *k->path == '/' ? path_parent(k->path) : NULL;
+
+		if (folder && k->kind == KEPT_DISK && !k->raw && !k->base_named &&
+		    local_path(c, k->path) && !storage_is_vm_folder(folder))
+			return hv_xstrdup(k->path);
+	}
+	return NULL;
+}
+
+char *need_storages_warning(const struct cluster *c, const struct vm *vm, const char *then)
+{
+	for (size_t i = 0; !local_place(c, vm) && i < cluster_vm_count(c); i++) {
+		const struct vm *other = cluster_vm_at(c, i);
+		const struct node *n =
+		    local_place(c, other) ? cluster_node(c, fitness_disk_host(other)) : NULL;
+		_cleanup_free_ char *disk = n && !node_is_member(n) ? unseen_disk(c, other) : NULL;
+
+		if (disk)
+			return hv_xasprintf("%s is away, and %.200s of VM %s there may lie on this "
+					    "VM's files. Until it is back, %s",
+					    n->name, disk, other->name, then);
+	}
+	return NULL;
 }

@@ -19,5 +19,11 @@ void need_storages_add(const struct cluster *c, Hv__NeedQuestion *q, const struc
 /* Likewise for a step of the VM's task. */
 void need_storages_add_for(const struct cluster *c, const struct vm *vm, Hv__NeedQuestion *q,
 			   const struct node *host);
+/*
+ * For a command that discards files of the VM, if an absent host would leave that question open; else NULL.
+ * `then` ends the sentence. The caller frees.
+ */
+char *need_storages_warning(const struct cluster *c, const struct vm *vm, const char *then);
+#define THEN_REFUSED "the host may refuse this command"
 
 #endif

@@ -2,6 +2,8 @@
 /* Completes the data of the tasks rename and delete from the cluster's state. */
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/rbd_use.h"
+#include "clusterd/requests/command_plan.h"
+#include "clusterd/requests/need_storages.h"
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/definition/domain_xml.h"
@@ -150,6 +152,7 @@ enum hv_rc prepare_delete(const struct cluster *c, Hv__VmTask *task, struct comm
 	if (vm->saved.leftover)
 		MESSAGE_APPEND(files, more_files, hv_xstrdup(vm->saved.leftover));
 	plan->warning = rbd_list_own(c, vm, files);
+	command_plan_warn(plan, need_storages_warning(c, vm, THEN_REFUSED));
 	if (gate_open(c, GATE_WHOLE_REMOVAL))
 		add_snapshot_files(vm, files);
 	if (vm_replica(vm) && role_may_run(vm->replica->role))

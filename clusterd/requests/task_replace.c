@@ -3,6 +3,7 @@
 #include "clusterd/requests/command_plan.h"
 #include "clusterd/requests/definition_check.h"
 #include "clusterd/requests/machine_type.h"
+#include "clusterd/requests/need_storages.h"
 #include "clusterd/requests/originals.h"
 #include "clusterd/requests/project_limits.h"
 #include "clusterd/requests/task_prepare.h"
@@ -125,6 +126,9 @@ enum hv_rc prepare_replace(const struct cluster *c, Hv__VmTask *task, struct com
 		rc = check_definition(c, vm, present, files->replacement, files_swap(files), plan);
 	if (rc != HV_OK)
 		return rc;
+	command_plan_warn(plan, need_storages_warning(c, vm,
+						      "the present disks stay as loose files, and "
+						      "not in the trash, so no swap undoes this"));
 	add_snapshot_files(vm, files);
 	for (size_t i = 0; i < files->n_files && task->n_claims < TASK_CLAIMS_MAX; i++)
 		if (*files->files[i]->image)

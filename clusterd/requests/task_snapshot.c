@@ -5,6 +5,7 @@
 #include "clusterd/requests/command_plan.h"
 #include "clusterd/requests/definition_check.h"
 #include "clusterd/requests/host_copy.h"
+#include "clusterd/requests/need_storages.h"
 #include "clusterd/requests/task_prepare.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/definition/kept.h"
@@ -120,6 +121,12 @@ enum hv_rc prepare_snapshot(const struct cluster *c, Hv__VmTask *task, struct co
 	    message_unpack(&hv__snapshot_task__descriptor, task->data);
 	const struct vm *vm = cluster_vm_by_name(c, task->name);
 
+	if (vm && d && d->action != HV__SNAPSHOT_ACTION__SNAPSHOT_CREATE)
+		command_plan_warn(plan, need_storages_warning(c, vm, THEN_REFUSED));
+	if (vm_copy_host(vm) && d && d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT &&
+	    !task->purge && cluster_trash_days(c))
+		command_plan_warn(plan, hv_xstrdup("a failover to the VM's replica deletes the "
+						   "reverted state from the trash"));
 	if (vm && d && d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_REVERT)
 		return prepare_revert(c, vm, task, d, plan);
 	if (vm_copy_host(vm) && d && d->action == HV__SNAPSHOT_ACTION__SNAPSHOT_CREATE)

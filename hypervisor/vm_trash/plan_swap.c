@@ -179,6 +179,14 @@ static bool goes_with_state(const struct kept *k)
 	return k->kind == KEPT_DISK || k->kind == KEPT_NVRAM || k->kind == KEPT_FIRMWARE || k->seed;
 }
 
+static bool has_target(const struct kept_list *list, const char *target)
+{
+	for (const struct kept *k = list->at; k < list->at + list->count; k++)
+		if (k->kind == KEPT_DISK && strcmp(k->target, target) == 0)
+			return true;
+	return false;
+}
+
 static void list_old_files(struct planning *p, Hv__Replacement *r)
 {
 	_cleanup_kept_ struct kept_list now = {0};
@@ -191,6 +199,11 @@ static void list_old_files(struct planning *p, Hv__Replacement *r)
 		char *old = !stays && goes_with_state(k) ? volumes_old_name(k, true) : NULL;
 
 		r->keeps_disks |= stays && k->kind == KEPT_DISK && k->use != KEPT_READ_ONLY;
+		if (old && k->kind == KEPT_DISK && !has_target(&after, k->target))
+			REMARK(p,
+			       "disk %s is newer than the entry, and goes to the trash with the "
+			       "present state",
+			       k->target);
 		if (old)
 			MESSAGE_APPEND(r, old_files, old);
 		else if (!stays && k->kind == KEPT_DISK)

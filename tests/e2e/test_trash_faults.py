@@ -11,7 +11,7 @@ from api import Api
 from backups import Backups, write
 from labkit import PATIENCE, wait_until
 from new_vms import prepare
-from local_disks import files, on_host, refused
+from local_disks import OWN, add_storage, files, on_host, refused
 from moved_disks import sources
 from test_host_replica import bring_back, cut, old_disks, replicated, wait_round
 from test_replica_kills import content
@@ -259,3 +259,27 @@ def test_an_undo_with_new_paths_deletes_no_removed_clone_unasked(lab, cluster):
     cluster.run("trash", "restore", "gold")
     assert "of VM web lies on this template" in cluster.run("vm", "remove", "gold", "--delete-disks", "--purge", "--dry-run").stderr
     cluster.run("trash", "restore", "web")
+
+
+@pytest.mark.hosts(2)
+def test_a_swap_names_the_disks_that_it_discards_or_cannot_set_aside(lab, cluster):
+    prepare(lab, cluster)
+    add_storage(cluster)
+    small = "--memory", "32M", "--disk", "4M", "--stopped", "--wait"
+    cluster.run("vm", "create", "db", *small)
+    cluster.run("vm", "snapshot", "create", "db", "early", "--wait")
+    cluster.run("backups", "target", "add", "far", "/srv/vms/far")
+    cluster.run("vm", "backup", "db", "--wait")
+    entry = entry_in(cluster.run("vm", "restore", "db", "--replace", "--delete-snapshots", "--yes", "--wait").stdout)
+    cluster.run("disk", "add", "db", "4M", "target=vdc")
+    swap = "trash", "restore", entry, "--swap", "--dry-run"
+    said = cluster.run(*swap).stderr
+    assert "disk vdc is newer than the entry" in said and "loose files" not in said
+
+    cluster.run("vm", "create", "other", "--storage", "own", "--host", "host2", *small)
+    lab.exec("host2", "qemu-img", "create", "-q", "-f", "qcow2", f"{OWN}/data.qcow2", "8M")
+    cluster.run("disk", "attach", "other", f"{OWN}/data.qcow2", "--skip-host-check", "--wait")
+    lab.off("host2")
+    cluster.wait_node("host2", "offline")
+    assert "loose files" in cluster.run(*swap).stderr
+    assert "may refuse" in cluster.run("vm", "remove", "db", "--delete-disks", "--dry-run").stderr
