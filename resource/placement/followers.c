@@ -126,6 +126,7 @@ const struct vm *followers_stranded(const struct cluster *c, const struct vm *vm
 	if (!vm->n_rules || !n || !gate_open(c, GATE_FOLLOWERS_HOLD))
 		return NULL;
 	gather(&f, vm);
+	placement_add_expected(c, vm, n, &load);
 	for (size_t i = 0; i < f.n_vms; i++) {
 		const struct vm *m = f.vms[i];
 		bool follows = i >= f.units[0].end;

@@ -281,8 +281,8 @@ static void add_stopped(const struct cluster *c, const struct vm *vm, const stru
 }
 
 /* VMs that have been stopped to be started there would be started where they were, and stopped again. */
-static void add_expected(const struct cluster *c, const struct vm *vm, const struct node *n,
-			 struct load *load)
+void placement_add_expected(const struct cluster *c, const struct vm *vm, const struct node *n,
+			    struct load *load)
 {
 	/* A VM that runs can wait for other room, however important it is. */
 	bool yields = vm_is_up(vm) && gate_open(c, GATE_RESTART_MOVES);
@@ -316,7 +316,7 @@ static enum fit fit_if_able(const struct cluster *c, const struct vm *vm, const 
 	if (fit == FIT_OK && migrate && placement_pinned(vm))
 		fit = FIT_PINNED;
 	if (fit == FIT_OK && vm->reserved != n->id)
-		add_expected(c, vm, n, &load);
+		placement_add_expected(c, vm, n, &load);
 	if (fit == FIT_OK && (vm->n_rules || c->tuning.preemption)) {
 		fit = fit_with_group(c, vm, n, load);
 	} else if (fit == FIT_OK) {

@@ -62,6 +62,9 @@ struct load {
 	struct stock_load stock;	/* last: see load_clear() */
 };
 void load_add(struct load *l, const struct vm *vm, int sign); /* sign: +1, or -1 to take it out */
+/* Adds the VMs that move to this node by a restart, and to which `vm` must leave their room. */
+void placement_add_expected(const struct cluster *c, const struct vm *vm, const struct node *n,
+			    struct load *load);
 /* FIT_OK, FIT_STOCK, FIT_MEMORY or FIT_CPU: is there room for it? */
 enum fit placement_room(const struct cluster *c, const struct node *n, const struct load *l);
 /* What VMs with such memory may still take there: huge pages that are reserved are no room for

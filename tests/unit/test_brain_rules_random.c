@@ -332,18 +332,42 @@ static void play(struct world *w, struct chance *ch, uint64_t seed)
 	heal(w, seed);
 }
 
+static unsigned running_set(struct world *w)
+{
+	unsigned bits = 0;
+
+	for (unsigned i = 0; i < VMS; i++)
+		bits |= (unsigned)(vm(w, vm_name(i))->state == VM_RUNNING) << i;
+	return bits;
+}
+
+/* Only preemption may cost a VM its place while nothing fails. */
+static void assert_none_left_down(struct world *w, uint64_t seed, unsigned before,
+				  const char *after)
+{
+	unsigned down = w->c->tuning.preemption ? 0 : before & ~running_set(w);
+
+	for (unsigned i = 0; i < VMS; i++)
+		cr_assert(!(down & 1U << i), "seed %llu: %s has left %s down: %s",
+			  (unsigned long long)seed, after, vm_name(i),
+			  vm(w, vm_name(i))->reason.text);
+}
+
 /* Maintenance of two of the nodes, one after the other. */
 static void maintain(struct world *w, struct chance *ch, uint64_t seed)
 {
 	for (unsigned i = 0; i < 2; i++) {
 		const char *node = node_word(below(ch, NODES_MAX));
+		unsigned before = running_set(w);
 
 		node_drain(w, node);
 		go_on(w, seed, ROUNDS / 4);
 		assert_at_rest(w, seed, "a drain");
+		assert_none_left_down(w, seed, before, "a drain");
 		node_resume(w, node);
 		go_on(w, seed, ROUNDS / 4);
 		assert_at_rest(w, seed, "its end");
+		assert_none_left_down(w, seed, before, "its end");
 	}
 }
 

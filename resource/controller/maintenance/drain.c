@@ -33,15 +33,45 @@ static enum drain_item rests(const struct cluster *c, const struct vm *vm, char 
 		   : ITEM_MOVING;
 }
 
+/* The other host to which its leader goes or has gone; 0: none. */
+static hv_node_id called_to(const struct vm *vm)
+{
+	const struct vm *leader = vm_is_up(vm) && !vm->target ? rules_leader(vm) : NULL;
+	hv_node_id to;
+
+	if (!leader)
+		return 0;
+	to = leader->relocating ? leader->prefer : vm_goes_to(leader);
+	return to == vm->node ? 0 : to;
+}
+
+/* A follower can go nowhere else, and is stopped if others take the room beside its leader. */
+static bool follower_goes_first(const struct cluster *c, const struct node *n, hv_node_id target)
+{
+	for (size_t i = 0; i < n->owned.count; i++) {
+		const struct vm *other = n->owned.items[i];
+		_cleanup_free_ char *why = NULL;
+
+		if (called_to(other) == target && !vm_rests(other) && !vm_in_task(other) &&
+		    drain_item(c, n, other, &why) != ITEM_STUCK)
+			return true;
+	}
+	return false;
+}
+
 /* A host that goes down stops a follower anyway, so its leader leaves. */
 static enum drain_item has_target(const struct cluster *c, const struct node *n,
 				  const struct vm *vm, hv_node_id target, char **ret_why)
 {
 	const struct vm *left = n->leaving == NODE_STAYS ? followers_stranded(c, vm, target) : NULL;
 
-	return left ? stuck(ret_why, hv_xasprintf("VM %s must stay with it, and cannot come along",
-						  left->name))
-		    : ITEM_READY;
+	if (left)
+		return stuck(ret_why, hv_xasprintf("VM %s must stay with it, and cannot come along",
+						   left->name));
+	if (gate_open(c, GATE_FOLLOWERS_HOLD) && !called_to(vm) &&
+	    follower_goes_first(c, n, target))
+		return ITEM_MOVING;
+	return ITEM_READY;
 }
 
 enum drain_item drain_item(const struct cluster *c, const struct node *n, const struct vm *vm,
