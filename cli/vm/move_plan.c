@@ -295,8 +295,8 @@ static enum hv_rc add_awaited_work(struct cli *cli, Hv__DrainPlan *drain)
 }
 
 /*
- * A forecast begins when the work under way has ended, and names each VM that is on the host then.
- * The others are no business of the drain.
+ * The forecast names each VM that the drain moves or that stays. Any other one leaves by itself, or
+ * arrives and goes back.
  */
 static void drop_leaving(struct cli *cli, Hv__DrainPlan *drain, const Hv__WhatIfResponse *forecast)
 {
@@ -310,7 +310,8 @@ static void drop_leaving(struct cli *cli, Hv__DrainPlan *drain, const Hv__WhatIf
 			continue;
 		}
 		if (!cli->options.json)
-			out_printf(&cli->out, PLAIN, "%s is leaving the host already.\n",
+			out_printf(&cli->out, PLAIN,
+				   "%s is on its way, and will not stay on the host.\n",
 				   drain->vms[i]->vm);
 		message_freep(&drain->vms[i]);
 	}

@@ -321,14 +321,15 @@ static void ask(struct inquiry *in)
 	conclude(in);
 }
 
-static bool repeats_drain(const struct cluster *c, const Hv__Event *ev)
+/* It runs already, or VMs are arriving: waiting for them would let others return first, too. */
+static bool drain_cannot_wait(const struct cluster *c, const Hv__Event *ev)
 {
 	bool drain = ev->body_case == HV__EVENT__BODY_COMMAND &&
 		     ev->command->body_case == HV__COMMAND__BODY_NODE_DRAIN;
 	const struct node *n =
 	    drain ? cluster_node_by_name(c, ev->command->node_drain->node) : NULL;
 
-	return n && n->admin == NODE_DRAINING;
+	return n && (n->admin == NODE_DRAINING || n->incoming.count);
 }
 
 /* A restore may take hours. Meanwhile a drain moves its running VM, and `vm migrate` is refused. */
@@ -353,7 +354,7 @@ static bool meets_restore(const struct cluster *c, const Hv__Event *ev)
 
 static bool happens_at_once(const struct cluster *c, const struct what_if_question *q)
 {
-	return q->n_events ? repeats_drain(c, q->events[0]) || meets_restore(c, q->events[0])
+	return q->n_events ? drain_cannot_wait(c, q->events[0]) || meets_restore(c, q->events[0])
 			   : q->n_lose && !q->storage;
 }
 

@@ -108,13 +108,16 @@ Test(cli_plans, a_drain_names_the_vm_on_another_host_that_restarts)
 Test(cli_plans, a_vm_that_is_leaving_already_does_not_hold_a_drain)
 {
 	vm_migrate(w, "web", "host3");
-	must_have(types("host drain host2 --dry-run", HV_OK)->out,
-		  "web is leaving the host already");
+	must_have(types("host drain host2 --dry-run", HV_OK)->out, "web is on its way");
 }
 
 Test(cli_plans, nor_does_one_that_is_arriving)
 {
+	const char *out;
+
 	vm_migrate(w, "web", "host3");
-	must_end_with(types("host drain host3 --dry-run", HV_OK)->out,
-		      "web can move. Nothing was changed.\n");
+	rule_add(w, "away", HV__RULE_KIND__RULE_BAN, "web", "host2", true);
+	out = types("host drain host3 --dry-run", HV_OK)->out;
+	must_have(out, "host1  not checked");
+	must_end_with(out, "web can move. Nothing was changed.\n");
 }
