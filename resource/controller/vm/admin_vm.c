@@ -387,7 +387,8 @@ struct answer admin_migrate_guest(struct cluster *c, const char *actor, struct v
 	}
 	left = followers_stranded(c, vm, n ? n->id : placed);
 	if (left)
-		return answer_no(HV_REFUSED, "stop that VM first, or see 'hvcluster rule list'",
+		return answer_no(HV_REFUSED,
+				 "stop that VM first, or see " QUOTED_CMD("hvcluster rule list"),
 				 "VM %s must stay with " SUBJECT ", and cannot run on %s",
 				 left->name, vm->name, node_name(c, n ? n->id : placed));
 	prepare_to_migrate(c, vm, asked(actor));
