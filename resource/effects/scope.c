@@ -3,6 +3,7 @@
  * Spares the commonest commands their trial, which costs a copy of the state. A topic is left out only
  * where the command cannot reach it; in doubt it stays.
  */
+#include "resource/controller/fence/arm.h"
 #include "resource/controller/vm/tagging.h"
 #include "resource/effects/comparison.h"
 #include "resource/placement/rule.h"
@@ -66,7 +67,8 @@ static bool stays_with_vm(const struct cluster *c, const Hv__Command *cmd, const
 	if (IS(VM_SET))
 		return !has_tag_rules(c) && (vm->managed || !vm->node);
 	if (IS(VM_START) || IS(VM_OVERLAY))
-		return !c->tuning.preemption && (vm->node ? vm_is_up(vm) : has_host_for(c, vm));
+		return !c->tuning.preemption &&
+		       (vm->node ? vm_is_up(vm) : is_armed(c) && has_host_for(c, vm));
 	if (IS(VM_MIGRATE))
 		return vm->live_migration && !vm->devices;
 	return !IS(VM_RESTART);

@@ -149,7 +149,8 @@ static struct name_list happened(struct law *l, const Hv__Command *cmd, const st
 			note(&facts, "vm-stops", name, "");
 		else if (is->host[vm] && !was->host[vm])
 			note(&facts, "vm-starts", name, is->host[vm]->name);
-		else if (is->host[vm] && (has_booted(l, vm, was->n_log) || is_reset(cmd, name)))
+		else if (is->host[vm] && (has_booted(l, vm, was->n_log) ||
+					  (is_reset(cmd, name) && law_is_well(l, is->host[vm]))))
 			note(&facts, "vm-restarts", name, is->host[vm]->name);
 		else if (is->host[vm] && is->host[vm] != was->host[vm])
 			note(&facts, "vm-moves", name, is->host[vm]->name);
