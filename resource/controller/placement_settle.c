@@ -271,6 +271,9 @@ static void reserve_all(struct cluster *c)
 			place(c, vm);
 	}
 	c->round_us = c->now_us;
+	/* Moves for rules begin only with a round, so they get their turn even if it has begun nothing. */
+	c->unsettled |=
+	    c->tuning.preemption && c->uneasy.count && gate_open(c, GATE_MOVES_IN_ROUND);
 	set_done(&waiting);
 }
 

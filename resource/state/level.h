@@ -232,6 +232,7 @@
 	X(MIGRATE_AHEAD, 20, "a drain prepares the next VM while the former ones finish")          \
 	X(RECOVERY_DEADLINE, 20, "a recovery whose list never arrives ends")                       \
 	X(RESTART_MOVES, 20, "rules and other moves heed a VM that moves by a restart")            \
+	X(MOVES_IN_ROUND, 20, "rules are repaired while a VM waits that preemption cannot help")   \
 	X(FOLLOWERS_HOLD, 20, "a drain or 'vm migrate' leaves no running follower behind")         \
 	X(TRASH, 19, "the trash")                                                                  \
 	X(WHOLE_UNDO, 20, "'trash restore --swap' and '--start', and the return of a VM's ties")   \

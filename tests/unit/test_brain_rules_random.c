@@ -394,23 +394,34 @@ Test(brain_rules_random, lawful_and_at_rest_in_the_end)
 }
 
 /* Rules from the beginning, and a third of the VMs is moved by stop and start. */
+static void play_tied(uint64_t seed)
+{
+	struct chance ch = {seed * 7919 + 1};
+	struct world *w = some_vms(&ch);
+
+	w->twin = false; /* as above */
+	for (unsigned i = 0; i < VMS; i++)
+		if (below(&ch, 3) == 0)
+			vm_set(w, vm_name(i), "live_migration", "off");
+	for (unsigned i = 0; i < 5; i++)
+		random_rule(w, &ch);
+	play(w, &ch, seed);
+	maintain(w, &ch, seed);
+	world_free(w);
+}
+
 Test(brain_rules_random, tied_vms_come_to_rest_too)
 {
 	unsigned long first = 1, last = TIED_SEEDS;
 
 	choose_seeds(&first, &last);
-	for (uint64_t seed = first; seed <= last; seed++) {
-		struct chance ch = {seed * 7919 + 1};
-		struct world *w = some_vms(&ch);
+	for (uint64_t seed = first; seed <= last; seed++)
+		play_tied(seed);
+}
 
-		w->twin = false; /* as above */
-		for (unsigned i = 0; i < VMS; i++)
-			if (below(&ch, 3) == 0)
-				vm_set(w, vm_name(i), "live_migration", "off");
-		for (unsigned i = 0; i < 5; i++)
-			random_rule(w, &ch);
-		play(w, &ch, seed);
-		maintain(w, &ch, seed);
-		world_free(w);
-	}
+/* In these worlds preemption is on, and a VM stays blocked after a failover. */
+Test(brain_rules_random, rules_are_repaired_beside_rounds_that_begin_nothing)
+{
+	play_tied(343);
+	play_tied(525);
 }
