@@ -400,6 +400,9 @@ def test_a_burst_of_events(lab: Lab, page: Browser) -> None:
     page.wait_text("rule r100")
 
 
+READS_ONLY = "return arguments[0].closest('.ranges, header') || arguments[0].textContent == 'Skip to the content'"
+
+
 def test_roles_and_lost_connection(lab: Lab, cluster: Cluster, server: CockpitServer, page: Browser) -> None:
     allow_slow_restarts(cluster)
     page.login(VIEWER, server.password)
@@ -407,7 +410,7 @@ def test_roles_and_lost_connection(lab: Lab, cluster: Cluster, server: CockpitSe
     for route, text in (("/", "vm01"), ("/hosts", "ipmi"), ("/hosts/host2", "Network in"), ("/rules", "No rules"), ("/events", "vm01")):
         page.go(route)
         page.wait_text(text)
-        actions = [button.text for button in page.all("button") if not page.script("return arguments[0].closest('.ranges')", button)]
+        actions = [button.text for button in page.all("button") if not page.script(READS_ONLY, button)]
         assert not actions and page.script("return document.documentElement.scrollWidth") <= NARROW[0], route
     page.appearance()
     page.login(OPERATOR, server.password)
@@ -420,6 +423,8 @@ def test_roles_and_lost_connection(lab: Lab, cluster: Cluster, server: CockpitSe
     page.wait_text("can move", "dialog")
     lab.signal("host1", "clusterd", "STOP")
     press(page, "Drain")
+    # The button's dry run gets no answer, and the real command follows it.
+    page.wait(lambda: lab.exec("host1", "pgrep", "-f", "node drain --json -- host2", check=False).stdout, "the command is sent")
     server.forwarder.connected = False
     page.wait_text("Result unknown", "dialog")
     lab.signal("host1", "clusterd", "CONT")
@@ -427,7 +432,7 @@ def test_roles_and_lost_connection(lab: Lab, cluster: Cluster, server: CockpitSe
     press(page, "Drain")
     page.wait_text("Not done", "dialog")
     submit(page, "Cancel")
-    assert not page.all("button")
+    assert not [button.accessible_name for button in page.all("button") if not page.script(READS_ONLY, button)]
     server.forwarder.connected = True
     wait_no_trouble(page)
 
