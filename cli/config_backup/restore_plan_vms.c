@@ -265,19 +265,35 @@ void restore_plan_start(struct planner *p, Hv__Command *cmd)
 		decide(step, RESTORE_START, "with the disks that it had at the time of the backup");
 }
 
+/* A disk that has got an overlay is still named, and the first start looks for that overlay itself. */
+static bool names_file(const Hv__VmAdd *vm, const char *file)
+{
+	return xml_text_has_value(vm->xml, file) || xml_text_has_value(vm->changes, file) ||
+	       (vm->snapshots.len &&
+		memmem(vm->snapshots.data, vm->snapshots.len, file, strlen(file)));
+}
+
+static bool has_left_a_disk(const Hv__VmAdd *saved, const Hv__VmRecord *record)
+{
+	const char *texts[] = {saved->xml, saved->changes};
+	bool left = false;
+
+	for (size_t i = 0; record->role == RECORD_ROLE(SUPERSEDED) && i < record->n_beside; i++)
+		left |= names_file(saved, record->beside[i]);
+	if (record->role != RECORD_ROLE(VM) && record->role != RECORD_ROLE(REMOVED))
+		return left;
+	for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
+		for (char *file; (file = xml_text_next(&texts[i], "file")); free(file))
+			left |= *file == '/' && !text_ends(file, ".iso") &&
+				!names_file(record->vm, file);
+	return left;
+}
+
 static const char *doubt_by_record(const Hv__VmAdd *saved, const Hv__VmRecord *record)
 {
 	if (record->ties && *record->ties->replica_site)
 		return "it was replicated after the backup, so another site may run it";
-	for (size_t i = 0; record->role != RECORD_ROLE(COPY) && i < record->n_beside; i++) {
-		const bool is_saved = xml_text_has_value(saved->xml, record->beside[i]) ||
-				      xml_text_has_value(saved->changes, record->beside[i]);
-
-		if (*record->beside[i] == '/' &&
-		    is_saved == (record->role == RECORD_ROLE(SUPERSEDED)))
-			return "its disks have changed after the backup";
-	}
-	return NULL;
+	return has_left_a_disk(saved, record) ? "its disks have changed after the backup" : NULL;
 }
 
 void restore_plan_hold_start(struct restore_plan *plan, const Hv__VmRecord *record,
