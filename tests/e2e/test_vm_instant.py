@@ -3,7 +3,6 @@
 import json
 import os
 import re
-import shutil
 import subprocess
 
 import pytest
@@ -229,7 +228,8 @@ def test_a_second_copy_heals_a_fill_and_whole_disks_need_no_point(lab, cluster):
     # Disks that are not whole go on filling. One point has a changed byte, and the other's repository is lost.
     comes_back("a2")
     assert "1 healed" in follow_advice(cluster, "a2")
-    shutil.rmtree(backups.folder / backups.points("b")[0]["uuid"])
+    # On a host, because the hosts' mount remembers for a second what is deleted beneath it.
+    lab.exec("host1", "rm", "-r", f"/srv/vms/backups/{backups.points('b')[0]['uuid']}")
     assert "1 restore point copied" in follow_advice(cluster, "b2")
     for name, disk in expected.items():
         wait_whole(cluster, f"{name}2")
@@ -245,5 +245,5 @@ def test_a_second_copy_heals_a_fill_and_whole_disks_need_no_point(lab, cluster):
     cluster.run("vm", "snapshot-create", "a2", "later", "--wait")
     comes_back_whole("a", stop=False)
     assert bases(cluster, "a2")["vda"], "the snapshot's overlay was filled"
-    shutil.rmtree(backups.folder)
+    lab.exec("host1", "rm", "-r", "/srv/vms/backups")
     comes_back_whole("b")
