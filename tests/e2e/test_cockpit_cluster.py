@@ -584,7 +584,9 @@ def test_old_answer_and_no_quorum(lab: Lab, cluster: Cluster, page: Browser) -> 
     assert not page.all("button", "Actions for host1")
     page.click("button", "Force quorum")
     submit(page, "Force quorum", typed="host2,host3")
-    wait_no_trouble(page)
+    page.wait_text("Votes (1 needed)")
+    # The reports of the failovers stay until they are acknowledged.
+    page.wait(lambda: not [alert for alert in page.all("alert") if "No quorum" in alert.text], "the page without that alert")
     assert not page.errors()
 
 
