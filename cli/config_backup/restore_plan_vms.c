@@ -304,7 +304,9 @@ void restore_plan_hold_start(struct restore_plan *plan, const Hv__VmRecord *reco
 	for (struct restore_step *s = plan->steps; s < plan->steps + plan->n_steps; s++) {
 		const char *doubt;
 
-		if (s->command && s->command->body_case == HV__COMMAND__BODY_VM_ADD &&
+		if (!s->command)
+			continue;
+		if (s->command->body_case == HV__COMMAND__BODY_VM_ADD &&
 		    strcmp(s->command->vm_add->uuid, uuid) == 0)
 			saved = s->command->vm_add;
 		if (!saved || s->action != RESTORE_START ||
