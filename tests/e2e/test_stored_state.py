@@ -172,6 +172,8 @@ def test_the_former_releases_disk_witness_still_decides(lab, cluster, tmp_path, 
     assert_same_lists(cluster, says)
     assert not list(missing_keys(says["quorum"], cluster.json("quorum"), "quorum"))
     assert_same_trash(cluster, says)
+    # The sample's VM has the CPU features of the machine that recorded it.
+    cluster.run("vm", "set", "onlun", "cpu_model=cluster", "--wait")
     cluster.run("vm", "start", "onlun", "host1", "--wait")
 
     cluster.run("vm", "migrate", "web", "host2", "--wait", check=cluster.vms()["web"]["node"] != "host2")
