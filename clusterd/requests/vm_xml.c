@@ -2,6 +2,7 @@
 #include "clusterd/requests/vm_xml.h"
 
 #include "base/condition.h"
+#include "base/text.h"
 #include "clusterd/requests/machine_type.h"
 #include "hypervisor/definition/changes.h"
 #include "hypervisor/definition/domain_xml.h"
@@ -20,15 +21,24 @@ static enum hv_rc join(const struct vm *vm, const char *changes, size_t changes_
 	return HV_OK;
 }
 
+/* Spares nearly all definitions the parser. Metadata may have more elements of this name. */
+static bool has_only_name(const char *xml, const char *name)
+{
+	_cleanup_free_ char *element = hv_xasprintf("<name>%s</name>", name);
+	const char *first = strstr(xml, "<name>");
+
+	return first && text_starts(first, element) && !strstr(first + 1, "<name>");
+}
+
 /* A replica takes its VM's new name at once, and its definition only with the next sync, if one comes. */
 static void give_name(const char *name, char **xml, size_t *len)
 {
-	_cleanup_free_ char *element = hv_xasprintf("<name>%s</name>", name), *why = NULL;
+	_cleanup_free_ char *why = NULL;
 	struct domain_info info;
 	char *renamed = NULL;
 	size_t renamed_len;
 
-	if (strstr(*xml, element) || domain_xml_parse(*xml, *len, &info, NULL) != HV_OK ||
+	if (has_only_name(*xml, name) || domain_xml_parse(*xml, *len, &info, NULL) != HV_OK ||
 	    strcmp(info.name, name) == 0 ||
 	    domain_xml_set_name(*xml, *len, name, &renamed, &renamed_len, &why) != HV_OK)
 		return;

@@ -389,6 +389,21 @@ Test(replica_name, the_definition_has_the_new_one_before_the_next_sync)
 	content_unref(copy.xml);
 }
 
+Test(replica_name, a_name_in_the_metadata_is_not_the_vms)
+{
+	static const char given[] =
+	    "<domain type='kvm'><name>web1</name><memory>65536</memory>"
+	    "<metadata><app xmlns='urn:example'><name>shop</name></app></metadata>"
+	    "<os><type>hvm</type></os></domain>";
+	struct vm copy = {.name = "shop", .xml = content_new(given, strlen(given))};
+	_cleanup_free_ char *xml = NULL, *why = NULL;
+	size_t len;
+
+	cr_assert(vm_xml(&copy, &xml, &len, &why));
+	cr_expect(!strstr(xml, "web1"), "%s", xml);
+	content_unref(copy.xml);
+}
+
 Test(replica, two_vms_exchange_their_names, .init = with_web1)
 {
 	_cleanup_message_ Hv__SiteWord *word = NULL;
