@@ -7,8 +7,7 @@
 
 #define QUORUM_IGNORED_WARNING                                                                     \
 	"with quorum_loss=ignore, a host that is cut off goes on as if it had a quorum: VMs may "  \
-	"then "                                                                                    \
-	"run twice, and destroy their disks"
+	"then run twice, and destroy their disks"
 
 /* Refuses a value that a host cannot follow, and warns of a value's price. */
 enum hv_rc prepare_setting_set(const struct cluster *c, const Hv__SettingSet *set,

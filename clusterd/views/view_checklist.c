@@ -93,7 +93,7 @@ static bool always(const struct view *v _unused_)
 	return true;
 }
 
-/* One that has only failed so far is none. */
+/* A receiver does not count if all deliveries to it have failed. */
 static bool lacks_receiver(const struct view *v)
 {
 	const struct alerts *all = cluster_alerts(v->c);

@@ -54,7 +54,10 @@ struct storage_watch *storage_watch_new(qb_loop_t *loop, const char *program,
 void storage_watch(struct storage_watch *s, const Hv__HvStorages *wanted);
 /* A kind's probes may also block fenced hosts, so they begin again. */
 void storage_watch_hosts(struct storage_watch *s, const Hv__RbdHostsList *hosts);
-/* Renews those of read-only places and unsafe NFS mounts. A place that was read-only from the start, and has no VM's disk, is meant so. */
+/*
+ * Renews the conditions of read-only places and unsafe NFS mounts. A place that was read-only from the
+ * start, and has no VM's disk, is meant so.
+ */
 struct fitness_table;
 void storage_raise_conditions(const struct storage_watch *s, const struct fitness_table *vms);
 /* The caller frees the message. */

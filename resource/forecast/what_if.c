@@ -321,7 +321,7 @@ static void ask(struct inquiry *in)
 	conclude(in);
 }
 
-/* It runs already, or VMs are arriving: waiting for them would let others return first, too. */
+/* The drain runs already, or VMs are arriving. A forecast that waited for them would let other VMs return, too. */
 static bool drain_cannot_wait(const struct cluster *c, const Hv__Event *ev)
 {
 	bool drain = ev->body_case == HV__EVENT__BODY_COMMAND &&

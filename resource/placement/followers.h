@@ -17,7 +17,7 @@
  */
 int64_t followers_left_behind(const struct cluster *c, const struct vm *vm, hv_node_id node);
 /*
- * One of them that runs beside the VM, and would have to stop if the VM moved to this node. NULL: none,
+ * A follower that runs beside the VM, and would have to stop if the VM moved to this node. NULL: none,
  * also while GATE_FOLLOWERS_HOLD is closed.
  */
 const struct vm *followers_stranded(const struct cluster *c, const struct vm *vm, hv_node_id node);
