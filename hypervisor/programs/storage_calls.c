@@ -5,6 +5,7 @@
 #include "base/file.h"
 #include "base/progress_mark.h"
 #include "base/slow_unlink.h"
+#include "hypervisor/definition/original_stamp.h"
 #include "hypervisor/storage/file_call.h"
 #include "hypervisor/storage/image.h"
 #include "storage/room.h"
@@ -54,6 +55,24 @@ static bool hides_holes(const char *path, const struct stat *st)
 	return fd >= 0 && lseek(fd, 0, SEEK_HOLE) == st->st_size;
 }
 
+/* Opening makes an NFS client ask the server. */
+static bool use_date(enum file_call call, const char *path, uint64_t *ret)
+{
+	static const struct timespec none[2] = {{.tv_nsec = UTIME_OMIT}, {0}};
+	_cleanup_close_ int fd = -1;
+	struct stat st;
+
+	if (stat(path, &st) != 0)
+		return false;
+	if (!S_ISREG(st.st_mode))
+		return true;
+	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	if (fd < 0 || fstat(fd, &st) != 0)
+		return false;
+	*ret = original_written_ns(&st);
+	return call == FILE_DATE || (futimens(fd, none) == 0 && fsync(fd) == 0);
+}
+
 /* False: errno. */
 static bool make_call(enum file_call call, const char *path, uint64_t *ret)
 {
@@ -67,6 +86,14 @@ static bool make_call(enum file_call call, const char *path, uint64_t *ret)
 			return false;
 		*ret = st.st_mode;
 		return true;
+	case FILE_DEVICE:
+		if (stat(path, &st) != 0)
+			return false;
+		*ret = st.st_dev;
+		return true;
+	case FILE_DATE:
+	case FILE_UNDATE:
+		return use_date(call, path, ret);
 	case FILE_LOCKED:
 		*ret = path_locked(path, O_NONBLOCK) > 0;
 		return true;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Restores and deletes memory files. */
+#include "hypervisor/definition/kept.h"
 #include "hypervisor/definition/limits.h"
 #include "hypervisor/definition/originals.h"
 #include "hypervisor/firewall/admit.h"
@@ -106,6 +107,34 @@ static void use_originals(xmlDocPtr saved, xmlDocPtr defined)
 	}
 }
 
+/*
+ * Old memory on a newer disk destroys the guest's file systems. Only dates of one file system are
+ * compared, since two servers' clocks may differ, and none of a LUN, which notes writes late.
+ * NULL: no disk is known to be newer.
+ */
+static char *newer_disk(const char *memory, xmlDocPtr defined)
+{
+	_cleanup_kept_ struct kept_list kept = {0};
+	uint64_t saved_ns, device, value;
+
+	if (guest_date_lag_s(memory) || !file_call(FILE_DATE, memory, &saved_ns) || !saved_ns ||
+	    !file_call(FILE_DEVICE, memory, &device))
+		return NULL;
+	kept_read_doc(defined, &kept);
+	for (const struct kept *k = kept.at; k < kept.at + kept.count; k++)
+		if (k->kind == KEPT_DISK && k->use == KEPT_OWN && *k->path == '/' &&
+		    file_call(FILE_DATE, k->path, &value) && value > saved_ns &&
+		    file_call(FILE_DEVICE, k->path, &value) && value == device)
+			return hv_xasprintf(
+			    "%s was changed after the memory was saved, and the guest would damage "
+			    "it: boot it instead, with 'hvcluster vm stop' and 'vm discard'. "
+			    "If the disk was only copied: touch %s",
+			    k->path, memory);
+	/* QEMU writes to the disks also in a restore that is given up, so the next one compares nothing. */
+	file_call(FILE_UNDATE, memory, NULL);
+	return NULL;
+}
+
 virDomainPtr save_restore(struct job *j, virConnectPtr v, const char *xml, char **ret_why)
 {
 	_cleanup_free_ char *image = staging_volume(j, j->memory_file);
@@ -123,6 +152,10 @@ virDomainPtr save_restore(struct job *j, virConnectPtr v, const char *xml, char 
 		use_disks(saved, defined);
 		limits_copy(saved, defined);
 		moved_since_take_nvram(saved, defined);
+	} else if (stored && !foreign && !image) {
+		*ret_why = newer_disk(path, defined);
+		if (*ret_why)
+			return NULL;
 	}
 	owner_label_drop_all(saved, defined);
 	use_originals(saved, defined);

@@ -21,6 +21,9 @@
 	X(SUBCLUSTERS, "subclusters", 20)   /* 1 for such a file with subclusters */               \
 	X(USED_BYTES, "used-bytes", 20)	    /* on its storage */                                   \
 	X(COPIED_BYTES, "copied-bytes", 20) /* with the holes, if its storage hides them */        \
+	X(DEVICE, "device", 20)		    /* st_dev */                                           \
+	X(DATE, "date", 20)		    /* of its last write, in ns; 0: no regular file */     \
+	X(UNDATE, "undate", 20)		    /* makes DATE 0 until the next write */                \
 	X(UNCACHE, "uncache", 300)	    /* see uncache_path() */                               \
 	X(DELETE, "delete", 300) /* and syncs its folder; only a missing folder gives ENOENT */    \
 	X(SYNC, "sync", 300)	 /* the file and its folder */

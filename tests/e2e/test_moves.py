@@ -125,6 +125,28 @@ def damaged_file_is_discarded(lab, cluster):
     wait_until(lambda: len(boots(lab, "picky")) == 2, PATIENCE, "a new boot")
 
 
+@pytest.mark.hosts(1)
+def test_saved_memory_is_not_restored_on_a_changed_disk(lab):
+    cluster, disk = Cluster(lab), "/srv/vms/data.qcow2"
+    lab.exec("host1", "qemu-img", "create", "-f", "qcow2", disk, "8M")
+    lab.exec("host1", "qemu-img", "bitmap", "--add", disk, "backup")  # QEMU writes it whenever it lets go of the file
+    add(lab, cluster, "web", changes=[("</devices>", f"<disk type='file'><driver type='qcow2' cache='none'/><source file='{disk}'/>"
+                                                     "<target dev='vdb' bus='virtio'/></disk></devices>")])
+    assert_alive(lab, ["web"])
+    cluster.run("vm", "save", "web", "--wait")
+    cluster.run("vm", "start", "web", "--wait")
+    cluster.run("vm", "save", "web", "--wait")
+    lab.exec("host1", "qemu-io", "-c", "write 0 4k", disk)
+    assert f"{disk} was changed after" in refusal(cluster, "vm", "start", "web", "--wait")
+    assert "web" not in lab.guests()
+    cluster.run("vm", "stop", "web", "--wait")
+    [memory] = lab.shared.glob("web-*.save")
+    memory.touch()
+    cluster.run("vm", "start", "web", "--wait")
+    assert_once(lab, cluster, ["web"])
+    assert len(boots(lab, "web")) == 1
+
+
 @pytest.mark.cpu_query
 def test_save_restore_and_checked_moves(lab):
     cluster = Cluster(lab)
