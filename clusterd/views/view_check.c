@@ -23,6 +23,7 @@
 #include "resource/state/alert.h"
 #include "resource/state/cluster_cpu.h"
 #include "resource/state/migration_link.h"
+#include "resource/state/vm_memory.h"
 #include "resource/state/zone.h"
 #include "resource/state/lun.h"
 
@@ -289,6 +290,12 @@ static void add_cluster(struct findings *all, const struct view *v)
 	if (!cluster_migration_tls(v->c))
 		add(all, CHECK_TLS_OFF, "", hv_xstrdup("live migrations are not encrypted"),
 		    hv_xstrdup("hvcluster settings set migration_tls required"));
+	if (v->list && v->list->minority_rules)
+		add(all, CHECK_MINORITY, "",
+		    hv_xstrdup("corosync.conf lets fewer than half of the hosts have the quorum"),
+		    hv_xstrdup(
+			"take last_man_standing and allow_downscale out of corosync.conf, and "
+			"give a quorum device the algorithm ffsplit"));
 	if (!all->response->join_servers && all->response->plan->n_nodes > 1)
 		add(all, CHECK_INCOMPLETE, "",
 		    hv_xstrdup("only this host has measured: a cluster that was made by hand does "
@@ -438,6 +445,19 @@ static void list_lock_releases(const struct view *v, Hv__CheckResponse *check)
 
 /* ---- the plan */
 
+static bool is_overcommitted(const struct cluster *c, const struct node *n)
+{
+	uint64_t above_floors_mib = 0;
+
+	for (size_t i = 0; i < cluster_vm_count(c); i++) {
+		const struct vm *vm = cluster_vm_at(c, i);
+
+		if (vm->node == n->id && vm_ceiling_mib(vm) > vm_guaranteed_mib(vm))
+			above_floors_mib += vm_ceiling_mib(vm) - vm_guaranteed_mib(vm);
+	}
+	return above_floors_mib && n->mem_used_mib + above_floors_mib > n->mem_mib;
+}
+
 static void plan_nodes(const struct view *v, Hv__CheckPlan *plan)
 {
 	plan->self = HV_MAX_NODES;
@@ -463,6 +483,7 @@ static void plan_nodes(const struct view *v, Hv__CheckPlan *plan)
 		if (!node->migration_address)
 			node->migration_address = view_str(n->setup.memory_address);
 		node->tunnel_address = view_str(tunnel);
+		node->overcommitted = is_overcommitted(v->c, n);
 		MESSAGE_APPEND(plan, nodes, node);
 	}
 }

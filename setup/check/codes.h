@@ -34,6 +34,7 @@
 	X(LINK_DOWN, LINK_DOWN_CODE, error, "When its last link fails, a host is fenced.") \
 	X(TIMERS, "corosync-timers", warning, "Packet loss on one host's cable can reset all hosts.") \
 	X(PING_TIMEOUT, PING_TIMEOUT_CODE, error, "When that link fails, a host is fenced although its other link works.") \
+	X(MINORITY, "corosync-minority", warning, "Commands that a few hosts have committed can be lost, and an outage of the network resets hosts.") \
 	X(CONF_INVALID, "corosync-conf-invalid", error, "corosync may not start after the next reboot.") \
 	X(CONF_DIFFERS, "corosync-conf-differs", error, "The next reload or reboot may split the cluster.") \
 	X(KEY_DIFFERS, "corosync-key-differs", error, "After the next reload or reboot the host is cut off from the others.") \
@@ -45,6 +46,8 @@
 	X(STORAGE_HANGS, "storage-hangs", error, "VMs with disks there freeze on the host.") \
 	X(STORAGE_READ_ONLY, "storage-read-only", error, "VMs on the host cannot write to their disks there.") \
 	X(STORAGE_DIFFERS, "storage-differs", error, "After a failover a VM finds no disk, or another one.") \
+	X(MOUNTED_TWICE, "storage-mounted-twice", error, "Each host overwrites what the other has written, which destroys the file system.") \
+	X(STORAGE_CLOCK, "storage-clock", warning, "After a failover a VM may get the older of two firmware states.") \
 	X(STORAGE_SLOW, "storage-slow", warning, "Guests are slow, and may time out when many start at once.") \
 	X(LUN_PATHS, "lun-single-path", warning, "One failed cable or controller takes the storage from the host.") \
 	X(LUN_QUEUEING, "lun-no-queueing", warning, "A short outage of the array gives guests I/O errors.") \
@@ -69,6 +72,8 @@
 	X(CPU, "cpu-differs", warning, "VMs that use the host's CPU model may not migrate live.") \
 	X(CPU_VENDORS, "cpu-vendors", warning, "VMs move between these hosts only by a restart, and new ones get a generic CPU.") \
 	X(CPU_OUTDATED, "cpu-outdated", warning, "The guests are slower than they could be.") \
+	X(FIRMWARE, "firmware-differs", warning, "An encrypted guest that starts on the other host may wait for its recovery key.") \
+	X(NO_SWAP, "swap-missing", warning, "When the guests need their memory at once, the kernel kills one of them.") \
 	X(KVM, "kvm-missing", error, "KVM guests cannot start on the host.") \
 	X(FENCE_MISSING, "fence-missing", error, "When the host fails, its VMs wait for 'hvcluster fence confirm'.") \
 	X(FENCE_STORAGE_ONLY, "fence-storage-only", warning, "A fenced host's guests keep their network and their other disks, and so may run twice.") \

@@ -169,6 +169,33 @@ static bool same_version(const void *left, const void *right)
 	return strcmp(a->version, b->version) == 0;
 }
 
+static bool same_firmware(const void *left, const void *right)
+{
+	const Hv__SystemFacts *a = left, *b = right;
+
+	return a->firmware_digest == b->firmware_digest;
+}
+
+/* A host without firmware is unfit for VMs that need it, which is another finding. */
+static void judge_firmware(const struct survey *s, Hv__CheckReport *r)
+{
+	const void *all[HV_MAX_NODES] = {0};
+	size_t ref;
+
+	for (size_t i = 0; i < s->plan->n_nodes; i++)
+		if (system_of(s->own[i]) && s->own[i]->system->firmware_digest)
+			all[i] = s->own[i]->system;
+	ref = judge_reference(all, same_firmware);
+	for (size_t i = 0; all[ref] && i < s->plan->n_nodes; i++)
+		if (all[i] && !same_firmware(all[i], all[ref]))
+			finding_fix(
+			    report_add(r, CHECK_FIRMWARE, node_name(s, i),
+				       "the UEFI firmware for guests differs from that of %s",
+				       node_name(s, ref)),
+			    "have the guests' recovery keys at hand, then install the same "
+			    "version of the package ovmf on each host");
+}
+
 static void judge_systems(const struct survey *s, Hv__CheckReport *r)
 {
 	const void *all[HV_MAX_NODES] = {0};
@@ -190,6 +217,12 @@ static void judge_systems(const struct survey *s, Hv__CheckReport *r)
 		judge_cpu(name, f, node_name(s, cpu), all[cpu], r);
 		if (kvm && !f->kvm)
 			report_kvm(name, r);
+		if (f->no_swap && s->plan->nodes[i]->overcommitted)
+			finding_fix(
+			    report_add(r, CHECK_NO_SWAP, name,
+				       "the host has no swap space, and its VMs may use more "
+				       "memory than it has"),
+			    "on %s: add swap space; or raise the VMs' memory_floor", name);
 		if (!same_version(f, all[version]))
 			finding_fix(report_add(r, CHECK_VERSION, name,
 					       "the host runs hvcluster %s, and %s runs %s",
@@ -211,6 +244,7 @@ void judge_cluster(const struct survey *s, Hv__CheckReport *r)
 	}
 	judge_clocks(s, r);
 	judge_systems(s, r);
+	judge_firmware(s, r);
 	judge_corosync(s, r);
 	judge_network(s, r);
 	judge_storage(s, r);

@@ -4,6 +4,7 @@
 
 #include "proto/nfs_options.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* A host's view of a storage path. */
@@ -153,6 +154,37 @@ static void judge_mount(const char *name, const Hv__StorageFacts *f, Hv__CheckRe
 		finding_fix(report_add(r, CHECK_ROOT_SQUASH, name, "%s treats root as another user",
 				       f->path),
 			    "on the file server: add no_root_squash to the export; exportfs -ra");
+	if (f->ahead_ms > JUDGE_CLOCK_MS || f->ahead_ms < -JUDGE_CLOCK_MS)
+		finding_fix(
+		    report_add(r, CHECK_STORAGE_CLOCK, name,
+			       "the clock of the server of %s is at least %lld s %s the host's",
+			       f->path, llabs(f->ahead_ms / 1000),
+			       f->ahead_ms > 0 ? "ahead of" : "behind"),
+		    "on the file server and on each host: timedatectl set-ntp true");
+}
+
+/* Two kernels with one ext4 or XFS do not see each other's new files. */
+static void judge_mounted_twice(const struct survey *s, const void *const all[HV_MAX_NODES],
+				Hv__CheckReport *r)
+{
+	for (size_t i = 0; i < HV_MAX_NODES; i++)
+		for (size_t k = 0; all[i] && k < i; k++) {
+			const struct mount *a = all[i], *b = all[k];
+
+			if (!b || !*a->facts->identity ||
+			    strcmp(a->facts->identity, b->facts->identity) != 0 ||
+			    same_storage(a, b))
+				continue;
+			finding_fix(
+			    report_add(r, CHECK_MOUNTED_TWICE, node_name(s, i),
+				       "%s is %s on a device that %s has mounted too, or on a "
+				       "clone of it (%s)",
+				       a->facts->path, kind(a->facts), node_name(s, k),
+				       a->facts->identity),
+			    "unmount a shared LUN on all hosts at once, check it with fsck, and "
+			    "copy its files to shared storage; hvcluster help storage add");
+			return;
+		}
 }
 
 /* ---- all of it */
@@ -181,6 +213,7 @@ static void judge_one(const struct survey *s, size_t index, Hv__CheckReport *r)
 		all[i] = &mounts[i];
 		writable = writable || first->marked;
 	}
+	judge_mounted_twice(s, all, r);
 	if (answers > 1 && is_local(all))
 		finding_fix(
 		    report_add(r, CHECK_DISK_LOCAL, "", "%s is on a local disk%s%s", storage->path,

@@ -102,14 +102,28 @@ static bool exists(DIR *dir, const char *name)
 	return fstatat(dirfd(dir), name, &st, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
+static int64_t ahead_ms(const struct stat *st, uint64_t began_ms, uint64_t ended_ms)
+{
+	const int64_t dated_ms = (int64_t)st->st_mtim.tv_sec * 1000 + st->st_mtim.tv_nsec / 1000000;
+
+	if (dated_ms < (int64_t)began_ms)
+		return dated_ms - (int64_t)began_ms;
+	return dated_ms > (int64_t)ended_ms ? dated_ms - (int64_t)ended_ms : 0;
+}
+
 static void write_marker(Hv__StorageFacts *f, DIR *dir, const Hv__CheckPlan *plan)
 {
 	_cleanup_free_ char *name = marker_name(plan, plan->self);
+	const uint64_t began_ms = wall_ms();
 	int fd = openat(dirfd(dir), name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	struct stat st;
 
-	f->squashed = fd < 0 ? errno == EACCES && *f->mount_options
-			     : fstat(fd, &st) == 0 && st.st_uid != geteuid();
+	if (fd < 0) {
+		f->squashed = errno == EACCES && *f->mount_options;
+	} else if (fstat(fd, &st) == 0) {
+		f->squashed = st.st_uid != geteuid();
+		f->ahead_ms = ahead_ms(&st, began_ms, wall_ms());
+	}
 	f->marked = fd >= 0 || errno == EEXIST; /* the plan may have the folder under two names */
 	if (!f->marked || (fd >= 0 && !measure(fd, true, f)))
 		message_set(&f->write_error, strerror(errno));
@@ -158,12 +172,18 @@ static void pick_sample(Hv__StorageFacts *f, DIR *dir)
 static void read_file_system(Hv__StorageFacts *f, DIR *dir)
 {
 	const struct file_system *type = NULL;
+	char wwid[160] = "";
 	struct statfs fs;
+	struct stat st;
 
 	if (fstatfs(dirfd(dir), &fs) == 0)
 		type = file_system_find((uint32_t)fs.f_type);
 	message_set(&f->file_system, type ? type->name : "folder");
 	f->local = type && type->local;
+	if (f->local && fstat(dirfd(dir), &st) == 0)
+		read_wwid(st.st_dev, wwid, sizeof(wwid));
+	if (*wwid)
+		f->identity = hv_xasprintf("%s, inode %ju", wwid, (uintmax_t)st.st_ino);
 }
 
 static void read_nfs_options(Hv__StorageFacts *f, const char *path)

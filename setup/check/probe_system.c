@@ -2,17 +2,23 @@
 /* This host's CPU, addresses and services. */
 #include "setup/check/probe.h"
 
+#include "base/file.h"
+#include "base/sha256.h"
 #include "base/text.h"
 #include "pki/conf.h"
 #include "setup/address.h"
 #include "setup/command.h"
 
+#include <endian.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/sysinfo.h>
 #include <unistd.h>
 
 #define MIGRATION_PORT_MAX 49215 /* libvirt's default */
+#define FIRMWARE "/usr/share/OVMF/OVMF_CODE_4M.ms.fd"
+#define FIRMWARE_MAX (8U << 20)
 
 /* The first processor, with the keys of x86 and of ARM. */
 static void read_cpu(Hv__SystemFacts *f)
@@ -49,6 +55,20 @@ static uint32_t last_migration_port(void)
 	return MIGRATION_PORT_MAX;
 }
 
+static uint64_t firmware_digest(void)
+{
+	uint8_t hash[SHA256_DIGEST_SIZE];
+	size_t len;
+	_cleanup_free_ char *code = file_load(FIRMWARE, FIRMWARE_MAX, &len);
+	uint64_t digest;
+
+	if (!code)
+		return 0;
+	sha256_of(code, len, hash);
+	memcpy(&digest, hash, sizeof(digest));
+	return le64toh(digest) | 1;
+}
+
 void probe_system(void *system_facts, const void *unused _unused_)
 {
 	static const char *const units[] = {"corosync", "clusterd"};
@@ -56,12 +76,15 @@ void probe_system(void *system_facts, const void *unused _unused_)
 	struct own_address addresses[ADDRESSES_MAX];
 	size_t count = own_addresses(addresses);
 	bool systemd = access("/run/systemd/system", F_OK) == 0;
+	struct sysinfo system;
 	struct stat st;
 
 	message_set(&f->error, "");
 	message_set(&f->version, HV_VERSION);
 	read_cpu(f);
 	f->kvm = stat("/dev/kvm", &st) == 0 && S_ISCHR(st.st_mode);
+	f->firmware_digest = firmware_digest();
+	f->no_swap = sysinfo(&system) == 0 && !system.totalswap;
 	f->migration_port = last_migration_port();
 	for (size_t i = 0; i < count; i++)
 		MESSAGE_APPEND(f, addresses, hv_xstrdup(addresses[i].text));

@@ -112,6 +112,42 @@ Test(judge, a_slow_answer_is_no_clock_offset)
 	expect("clock-differs host2;");
 }
 
+Test(judge, another_build_of_the_firmware_is_named_but_no_missing_one)
+{
+	s.own[0]->system->firmware_digest = s.own[1]->system->firmware_digest = 5;
+	expect("");
+	s.own[2]->system->firmware_digest = 7;
+	expect("firmware-differs host3;");
+}
+
+Test(judge, only_an_overcommitted_host_needs_swap)
+{
+	s.own[0]->system->no_swap = s.own[1]->system->no_swap = true;
+	s.plan->nodes[1]->overcommitted = s.plan->nodes[2]->overcommitted = true;
+	expect("swap-missing host2;");
+}
+
+Test(judge, the_clock_of_a_file_server)
+{
+	s.own[0]->storage[0]->ahead_ms = JUDGE_CLOCK_MS;
+	s.own[1]->storage[0]->ahead_ms = -JUDGE_CLOCK_MS - 1;
+	s.own[2]->storage[0]->ahead_ms = INT64_MIN;
+	expect("storage-clock host2;storage-clock host3;");
+}
+
+Test(judge, a_local_file_system_that_two_kernels_have_mounted)
+{
+	for (size_t i = 0; i < 3; i++) {
+		s.own[i]->storage[0]->local = true;
+		message_set(&s.own[i]->storage[0]->identity,
+			    i ? "naa.1, inode 2" : "naa.2, inode 2");
+	}
+	expect("");
+	for (size_t i = 0; i < 3; i++)
+		s.peers[i]->storage[0]->markers_seen = 1U << i;
+	expect("disk-local ;storage-mounted-twice host3;");
+}
+
 Test(judge, lost_pings)
 {
 	s.peers[0]->peers[0]->pings[0]->received = 49;
