@@ -125,6 +125,11 @@ static enum hv_rc read_access(struct cli *cli, const char *user, const char *mon
 				OPT("--monitors") " takes names or addresses with commas between "
 						  "them, in at most %zu bytes",
 				HV_PATH_MAX - strlen(user) - 1);
+	if (o->blocklist)
+		cli_notice(
+		    cli, NOTICE_EFFECT,
+		    "a fenced host is blocked by its address, which also stops CephFS mounts, "
+		    "managers and metadata servers there");
 	if (o->key_file)
 		rc = read_key(cli, user, add);
 	if (rc == HV_OK && o->skip_host_check)

@@ -140,7 +140,7 @@ enum hv_rc loss_of_memory(struct cli *cli, struct loss *loss)
 enum hv_rc loss_of_overlay(struct cli *cli, struct loss *loss)
 {
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
-	enum hv_rc rc = cli_ask_vm(cli, false, false, &r);
+	enum hv_rc rc = cli_ask_vm(cli, true, false, &r);
 
 	if (rc != HV_OK || *r->vm_show->vm->node)
 		return rc;
@@ -151,6 +151,10 @@ enum hv_rc loss_of_overlay(struct cli *cli, struct loss *loss)
 		 : strcmp(cli->args[1], "latest") == 0
 		     ? "other branches than the latest"
 		     : "other files than those that you have named");
+	if (strstr(r->vm_show->xml, "<genid"))
+		loss_add(loss,
+			 "The VM keeps its generation ID, so a domain controller does not notice "
+			 "that it has gone back in time.");
 	return HV_OK;
 }
 

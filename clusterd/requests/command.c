@@ -6,6 +6,7 @@
 #include "clusterd/requests/backup_gates.h"
 #include "clusterd/requests/clash.h"
 #include "clusterd/requests/command_plan.h"
+#include "clusterd/requests/guest_warning.h"
 #include "clusterd/requests/kind_verbs.h"
 #include "clusterd/requests/network_use.h"
 #include "clusterd/requests/prepare_drill.h"
@@ -485,6 +486,7 @@ enum hv_rc command_prepare(const struct cluster *c, Hv__Command *cmd, struct com
 		command_plan_warn(ret, zone_case_warning(c, cmd));
 		warn_of_factors(c, cmd, ret);
 		warn_of_stale_rules(c, cmd, ret);
+		warn_of_guests(c, cmd, ret);
 	}
 	return rc;
 }

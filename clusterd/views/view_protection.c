@@ -2,13 +2,12 @@
 #include "clusterd/views/view_protection.h"
 
 #include "clusterd/requests/copy_disks.h"
-#include "clusterd/views/view_api.h"
+#include "clusterd/requests/nfs_server.h"
 #include "clusterd/views/view_condition.h"
 #include "clusterd/views/view_guest.h"
 #include "proto/message.h"
 #include "proto/phrases.h"
 #include "resource/controller/fence/disk_witness.h"
-#include "resource/controller/fence/nfs_client.h"
 #include "resource/controller/members/list_change.h"
 #include "resource/controller/vm/restart_need.h"
 #include "resource/forecast/protection.h"
@@ -82,43 +81,14 @@ static struct lack cluster_lack(const struct view *v, const Hv__StatusResponse *
 	return lack;
 }
 
-/* Does a host mount it by NFS from one of the hosts? `tried` is a server that is known to be none. */
-static bool is_served_by_host(const struct cluster *c, const struct storage *s, const char **tried)
-{
-	for (size_t i = 0; i < cluster_node_count(c); i++) {
-		const struct storage_sight *mount = nfs_mount_of(s, cluster_node_at(c, i)->id);
-		const char *server = mount ? mount->nfs_server : *tried;
-		const bool is_ipv6 = *server == '[';
-		_cleanup_free_ char *address = NULL;
-
-		if (strcmp(server, *tried) == 0)
-			continue;
-		address =
-		    hv_xstrndup(server + is_ipv6, strcspn(server + is_ipv6, is_ipv6 ? "]" : ":"));
-		if (api_address_owner(c, address))
-			return true;
-		*tried = server;
-	}
-	return false;
-}
-
-static bool hosts_serve_nfs(const struct cluster *c)
-{
-	const char *tried = "";
-
-	for (size_t i = 0; i < cluster_storage_count(c); i++)
-		if (is_served_by_host(c, cluster_storage_at(c, i), &tried))
-			return true;
-	return false;
-}
-
 struct protection_basis view_protection_basis(const struct view *v)
 {
 	Hv__StatusResponse s = HV__STATUS_RESPONSE__INIT;
 
 	view_fence_summary(v, &s);
 	return (struct protection_basis){v, cluster_lack(v, &s), s.fence_able == s.fence_hosts,
-					 fitness_checkers(v->c), hosts_serve_nfs(v->c)};
+					 fitness_checkers(v->c),
+					 nfs_served_storage(v->c, NULL) != NULL};
 }
 
 /* ---- one VM */
@@ -184,8 +154,7 @@ static struct lack disks_lack(const struct protection_basis *basis, const struct
 			    "has a disk that is on no LUN, and its host's fence device only takes "
 			    "LUNs away, so it may run twice",
 			    "see 'hvcluster check'"};
-		if (is_served_by_host(c, cluster_storage_of(c, vm->storage[i]),
-				      &(const char *){""}))
+		if (nfs_serving_host(c, cluster_storage_of(c, vm->storage[i])))
 			return (struct lack){"has a disk on NFS that one of the hosts serves",
 					     "move its disks to a server outside the cluster"};
 	}

@@ -301,6 +301,41 @@ static void rise(struct small *s)
 	small_step(s, &up);
 }
 
+static bool warns(const struct small *s, Hv__Command *cmd, const char *words)
+{
+	_cleanup_(command_plan_done) struct command_plan plan = {0};
+
+	cr_assert_eq(command_prepare(s->c, cmd, &plan), HV_OK);
+	return plan.warning && strstr(plan.warning, words);
+}
+
+Test(command, backups_and_updates_warn_of_what_they_do_to_a_windows_guest)
+{
+	for (int is_windows = 0; is_windows < 2; is_windows++) {
+		_cleanup_small_ struct small s = small_online();
+		Hv__Command cmd = HV__COMMAND__INIT;
+		Hv__BackupJobAdd job = HV__BACKUP_JOB_ADD__INIT;
+		Hv__Roll roll = HV__ROLL__INIT;
+
+		small_view_of_level(&s, HV_LEVEL);
+		rise(&s);
+		add_vm(&s,
+		       is_windows
+			   ? "<tpm/></devices><clock><timer name='hypervclock'/></clock><devices>"
+			   : "");
+		cmd.body_case = HV__COMMAND__BODY_BACKUP_JOB_ADD;
+		cmd.backup_job_add = &job;
+		cr_expect_not(warns(&s, &cmd, "VssOption"));
+		job.all = true;
+		cr_expect_eq(warns(&s, &cmd, "VssOption"), is_windows);
+		cmd.body_case = HV__COMMAND__BODY_ROLL;
+		cmd.roll = &roll;
+		cr_expect_eq(warns(&s, &cmd, "recovery key"), is_windows);
+		roll.reboot = HV__ROLL_REBOOT__REBOOT_ONLY;
+		cr_expect_not(warns(&s, &cmd, "recovery key"));
+	}
+}
+
 static void change(struct small *s, const char *changes)
 {
 	Hv__Event ev = HV__EVENT__INIT, seen = HV__EVENT__INIT;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Protection and what-if, from the brain's state to the command's output; the keeper and the alarm. */
+#include "clusterd/requests/command.h"
 #include "base/clock.h"
 #include "clusterd/background/protection_alarm.h"
 #include "clusterd/background/protection_keeper.h"
@@ -163,6 +164,37 @@ Test(view_protection, a_vm_on_nfs_that_a_host_serves_is_not_protected)
 	host2_mounts("[fd00::3]:2049/4.1");
 	expect_verdict("file", "unprotected", "one of the hosts serves");
 	expect_verdict("a", "protected", "");
+}
+
+static bool warns_of_server(Hv__Command *cmd)
+{
+	_cleanup_(command_plan_done) struct command_plan plan = {0};
+
+	cr_assert_eq(command_prepare(w->c, cmd, &plan), HV_OK);
+	return plan.warning && strstr(plan.warning, "host3 serves /srv/vms");
+}
+
+Test(view_protection, taking_down_the_host_that_serves_nfs_is_a_warning)
+{
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__NodeShutdown down = HV__NODE_SHUTDOWN__INIT;
+	Hv__Roll roll = HV__ROLL__INIT;
+
+	runs_from("file", "/srv/vms", "host1");
+	text_set(&((struct node *)node(w, 3))->setup.addresses, "10.0.0.3");
+	((struct node *)node(w, 3))->configured = true;
+	host2_mounts("10.0.0.3:2049/4.2");
+	cmd.body_case = HV__COMMAND__BODY_NODE_SHUTDOWN;
+	cmd.node_shutdown = &down;
+	down.node = "host2";
+	cr_expect_not(warns_of_server(&cmd));
+	down.node = "host3";
+	cr_expect(warns_of_server(&cmd));
+	cmd.body_case = HV__COMMAND__BODY_ROLL;
+	cmd.roll = &roll;
+	cr_expect(warns_of_server(&cmd));
+	roll.reboot = HV__ROLL_REBOOT__REBOOT_NEVER;
+	cr_expect_not(warns_of_server(&cmd));
 }
 
 Test(view_protection, status_warns_while_the_quorum_is_ignored)
