@@ -17,6 +17,7 @@
 #include "cli/output/notice.h"
 #include "cli/access/projects.h"
 #include "cli/trash/trash.h"
+#include "cli/trash/trash.h"
 #include "cli/vm/new_vm.h"
 #include "cli/vm/task.h"
 #include "proto/damaged_disk.h"
@@ -228,6 +229,9 @@ enum hv_rc restore_run(struct cli *cli, bool fails_over)
 	if (rc == HV_OK) {
 		tell_point(cli, r.answer);
 		newer_tell(cli, state_of_point(r.answer->point, ""));
+		if (cli->options.replace && cli->options.purge)
+			trash_warn_of_base(cli, cli->args[0], NULL,
+					   "when the files that it lies on are deleted for good");
 		restore_outcome_tell_plan(cli, r.answer);
 		r.fails_over = fails_over;
 		r.is_refused = is_refused;

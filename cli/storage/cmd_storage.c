@@ -9,7 +9,6 @@
 #include "cli/output/notice.h"
 #include "cli/parse/path_word.h"
 #include "cli/storage/storage_rbd.h"
-#include "cli/trash/trash.h"
 #include "cli/storage/usage.h"
 #include "cli/stored.h"
 #include "cli/host/zones.h"
@@ -200,8 +199,7 @@ static void warn_of_trash(struct cli *cli)
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
 	const Hv__StorageItem *s;
 
-	if (trash_days(cli) <= 0 || cli_storages(cli, cli->args[0], true, &r) != HV_OK ||
-	    !r->storage_list->n_storages)
+	if (cli_storages(cli, cli->args[0], true, &r) != HV_OK || !r->storage_list->n_storages)
 		return;
 	s = r->storage_list->storages[0];
 	if (s->trash_bytes && *s->source)

@@ -44,6 +44,8 @@ void trash_warn_of_host_drain(struct cli *cli, const char *host);
 void trash_warn_of_base(struct cli *cli, const char *vm, const char *disk, const char *when);
 /* Of the removed thin clones of a template that becomes a VM again, or is deleted for good. */
 void trash_warn_of_clones(struct cli *cli, const char *template);
+/* Likewise, of one that is removed without its disks. Any other VM passes. */
+void trash_warn_of_former_template(struct cli *cli, const char *vm);
 void trash_warn_of_drain(struct cli *cli, const char *storage);
 /* Tells how to turn on a trash that is off. */
 void trash_offer(struct cli *cli);

@@ -106,20 +106,44 @@ static bool lies_on_any(const Hv__TrashEntry *e, const Hv__VmShowResponse *vm)
 	return false;
 }
 
+#define CLONE_GOES "entry %s of VM %s lies on this template, and goes from the trash"
+
+static void warn_of_clones(struct cli *cli, const Hv__VmShowResponse *template, bool files_stay)
+{
+	_cleanup_trash_view_ struct trash_view view = {0};
+
+	look(cli, &view);
+	for (size_t i = 0; view.list && i < view.list->n_entries; i++) {
+		const Hv__TrashEntry *e = view.list->entries[i];
+
+		if (!lies_on_any(e, template))
+			continue;
+		if (files_stay)
+			cli_notice(
+			    cli, NOTICE_DROPPED,
+			    CLONE_GOES
+			    " if the template is started: add it again only with " OPT("--stopped"),
+			    e->id, e->vm);
+		else
+			cli_notice(cli, NOTICE_DROPPED, CLONE_GOES, e->id, e->vm);
+	}
+}
+
 void trash_warn_of_clones(struct cli *cli, const char *template)
 {
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
-	_cleanup_trash_view_ struct trash_view view = {0};
 
-	if (!hv_name_valid(template) || !ask_vm(cli, template, &r))
-		return;
-	look(cli, &view);
-	for (size_t i = 0; view.list && i < view.list->n_entries; i++)
-		if (lies_on_any(view.list->entries[i], r->vm_show))
-			cli_notice(
-			    cli, NOTICE_DROPPED,
-			    "entry %s of VM %s lies on this template, and goes from the trash",
-			    view.list->entries[i]->id, view.list->entries[i]->vm);
+	if (hv_name_valid(template) && ask_vm(cli, template, &r))
+		warn_of_clones(cli, r->vm_show, false);
+}
+
+void trash_warn_of_former_template(struct cli *cli, const char *name)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	const Hv__VmInfo *vm = ask_vm(cli, name, &r);
+
+	if (vm && strcmp(vm->state, "template") == 0)
+		warn_of_clones(cli, r->vm_show, true);
 }
 
 void trash_warn_of_drain(struct cli *cli, const char *storage)

@@ -5,6 +5,7 @@
 #include "cli/output/fault.h"
 #include "cli/output/notice.h"
 #include "cli/query.h"
+#include "cli/trash/trash.h"
 
 #include <string.h>
 
@@ -149,6 +150,8 @@ enum hv_rc cmd_vm_remove(struct cli *cli)
 	if (cli->options.purge && !cli->options.delete_disks)
 		return cli_fail(cli, HV_USAGE, "hvcluster help vm remove",
 				OPT("--purge") " needs " OPT("--delete-disks"));
+	if (!cli->options.delete_disks && !cli->options.abandon && hv_name_valid(cli->args[0]))
+		trash_warn_of_former_template(cli, cli->args[0]);
 	if (cli->options.dry_run)
 		return show_plan(cli);
 	if (cli->options.delete_disks || cli->options.abandon)

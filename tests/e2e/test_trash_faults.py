@@ -258,6 +258,7 @@ def test_an_undo_with_new_paths_deletes_no_removed_clone_unasked(lab, cluster):
     cluster.run("vm", "remove", "twin", "--wait")
     cluster.run("trash", "restore", "gold")
     assert "of VM web lies on this template" in cluster.run("vm", "remove", "gold", "--delete-disks", "--purge", "--dry-run").stderr
+    assert "only with --stopped" in cluster.run("vm", "remove", "gold", "--dry-run").stderr
     cluster.run("trash", "restore", "web")
 
 
@@ -270,6 +271,9 @@ def test_a_swap_names_the_disks_that_it_discards_or_cannot_set_aside(lab, cluste
     cluster.run("vm", "snapshot", "create", "db", "early", "--wait")
     cluster.run("backups", "target", "add", "far", "/srv/vms/far")
     cluster.run("vm", "backup", "db", "--wait")
+    cluster.run("vm", "snapshot", "revert", "db", "early", "--yes", "--wait")
+    said = cluster.run("vm", "restore", "db", "--replace", "--delete-snapshots", "--purge", "--dry-run").stderr
+    assert "goes from the trash when" in said
     entry = entry_in(cluster.run("vm", "restore", "db", "--replace", "--delete-snapshots", "--yes", "--wait").stdout)
     cluster.run("disk", "add", "db", "4M", "target=vdc")
     swap = "trash", "restore", entry, "--swap", "--dry-run"
