@@ -305,6 +305,11 @@ static void measure_for_trial(struct cli *cli, Hv__DiskResize *resize)
 		resize->relative = true;
 		return;
 	}
+	if (!u.figures)
+		cli_notice(
+		    cli, NOTICE_NOT_COMPUTED,
+		    "no host has measured the disk, so the command may still be refused if the "
+		    "disk would shrink or exceed a quota");
 }
 
 enum hv_rc cmd_disk_resize(struct cli *cli)
