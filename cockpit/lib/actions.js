@@ -140,12 +140,14 @@ export async function act(title, command, success) {
 
 /**
  * Asks before a destructive command. `text` names the consequence; `typed` is a name that the user must type.
- * @param {{title: string, text: import("./dom.js").Child, label: string, command: Command, typed?: string}} question
+ * @param {{title: string, text: import("./dom.js").Child, label: string, command: Command, typed?: string,
+ *   subjects?: import("./dialog.js").Subject[]}} question
  */
-export function confirmAction({ title, text, label, command, typed }) {
+export function confirmAction({ title, text, label, command, typed, subjects }) {
     openDialog({
         title,
         label,
+        subjects,
         danger: true,
         body: () => [h("p", {}, text), typed && textField("typed", `Type ${typed} to confirm`)],
         ready: (values) => !typed || values.typed?.trim() === typed,

@@ -40,7 +40,7 @@ export async function send(dialog, values) {
     await requireSubjects(dialog.subjects ?? []);
     if (hasNews) {
         dialog.unseen = dryRun.key;
-        return "It has effects that were not shown.";
+        return dryRun.unanswered ? "Its effects could not be checked." : "It has effects that were not shown.";
     }
     await (dialog.submit ? dialog.submit(values, command) : submit(dialog.title, command));
     return "";

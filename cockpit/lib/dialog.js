@@ -50,6 +50,7 @@ import { alertBox, button, errorText, spinner } from "./widgets.js";
  */
 
 const UNSEEN_TEXT = "This has effects that were not shown before. Read them, and press the button again to go on.";
+const UNANSWERED_TEXT = "The cluster did not say in time what this would do now. Press the button again to go on all the same.";
 
 /** @type {OpenDialog | null} */
 let current = null;
@@ -226,7 +227,7 @@ function contents(dialog, values) {
         fields.withProblems(body, all),
         outcomeView(dialog, [
             stands && alertBox("error", outcome(error), at ? `See “${at.label}”.` : problemText(refusal, fields)),
-            dialog.unseen === dryRun.key && alertBox("warning", "Not done yet", UNSEEN_TEXT),
+            dialog.unseen === dryRun.key && alertBox("warning", "Not done yet", dryRun.unanswered ? UNANSWERED_TEXT : UNSEEN_TEXT),
             form && edit?.conflictView(values),
             form && edit?.keptView(values),
             elsewhere.length > 0 && alertBox("warning", "This stands in the way", elsewhere.map((one) => problemText(one, fields))),

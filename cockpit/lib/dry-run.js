@@ -15,7 +15,7 @@ import { problemOf } from "./problems.js";
 
 const TYPING_MS = 500;
 const MOST_COMMANDS = 8;
-/** The button waits so long for its dry run. A cluster in trouble must still take commands. */
+/** The button waits so long for its dry run. A cluster in trouble must still take commands, at a second click. */
 const RECHECK_MS = 10000;
 
 /** As a command's input, in place of a password on which the answer does not depend. */
@@ -63,6 +63,8 @@ export class DryRun {
     key = "";
     /** The latest one that was still wanted when it ended. @type {(Result & {key: string, wanted?: Command[]})?} */
     latest = null;
+    /** The key whose repetition at the button got no answer in time. */
+    unanswered = "";
     /** It waits for ask(), because it would send a secret. */
     onRequest = false;
     /** Nothing is tried, because the real command runs or the dialog has closed. */
@@ -119,7 +121,8 @@ export class DryRun {
 
     /**
      * Tries once more at the button, since the cluster may have changed, or the user was faster than the answer. True: `latest` now has
-     * a harm that was not shown. A refusal is left to the real command. No secret is sent twice, because wrong ones are counted.
+     * a harm that was not shown, or the answer is late for the first time. A refusal is left to the real command. No secret is sent
+     * twice, because wrong ones are counted.
      * @param {Command[]} wanted
      * @param {{secret?: boolean, state?: unknown}} terms as for follow()
      */
@@ -129,8 +132,13 @@ export class DryRun {
         const end = Date.now() + RECHECK_MS;
         /** @type {Result | null | undefined} */
         const fresh = await Promise.race([tryAll(wanted, () => Date.now() < end), new Promise((done) => setTimeout(done, RECHECK_MS))]);
-        if (!fresh) return false;
         const key = JSON.stringify([wanted, state]);
+        if (fresh === undefined && this.unanswered !== key) {
+            Object.assign(this, { wanted, key, unanswered: key });
+            return true;
+        }
+        this.unanswered = "";
+        if (!fresh) return false;
         Object.assign(this, { wanted, key, latest: { ...fresh, key, wanted } });
         const isSameCommand = shown !== null && isAccepted(shown) && JSON.stringify(shown.wanted) === JSON.stringify(wanted);
         return isAccepted(fresh) && hasUnseenHarm(fresh.answer, shown?.answer ?? {}, isSameCommand);

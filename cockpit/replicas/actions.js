@@ -8,6 +8,7 @@ import { may, status } from "../lib/store.js";
 import { prose } from "../lib/widgets.js";
 import { networkList } from "../networks/choices.js";
 import { purgeField } from "../trash/parts.js";
+import { sameVmAsNow } from "../vms/source.js";
 import { AGE_MS } from "./parts.js";
 import { editReplica, moveHostCopy } from "./settings.js";
 
@@ -24,12 +25,16 @@ function commandOf(verb, { args, site }, options) {
     return { verb: `replica ${verb}`, args, options: { site, ...options } };
 }
 
+/** @param {Subject} subject */
+const vmsOf = ({ args = [] }) => args.map(sameVmAsNow);
+
 /**
  * The button stays disabled until the warnings are shown.
+ * @param {Subject} subject
  * @param {{title: string, label: string, typed: string, fields: (values: Values) => import("../lib/dom.js").Child,
  *   command: (values: Values) => Command}} question
  */
-function confirmLoss({ title, label, typed, fields, command }) {
+function confirmLoss(subject, { title, label, typed, fields, command }) {
     const line = (/** @type {string} */ text) => h("p", { style: { "padding-left": `${text.search(/\S/) / 2}rem` } }, prose(text));
     openDialog({
         title,
@@ -37,6 +42,7 @@ function confirmLoss({ title, label, typed, fields, command }) {
         danger: true,
         wide: true,
         everyMs: AGE_MS,
+        subjects: vmsOf(subject),
         body: (values, { latest }) => [
             h("div.stack", { key: "warnings" }, latest?.answer.warnings?.map(line)),
             fields(values),
@@ -50,7 +56,7 @@ function confirmLoss({ title, label, typed, fields, command }) {
 /** @param {Subject} subject @param {boolean} inDoubt */
 function failover(subject, inDoubt) {
     const help = "An id of this site's backups. The restore goes on if you close this page.";
-    confirmLoss({
+    confirmLoss(subject, {
         title: `Take over ${subject.title}`,
         label: "Take over",
         typed: "failover",
@@ -70,7 +76,8 @@ function failover(subject, inDoubt) {
 function discard(subject) {
     const command = (/** @type {Values} */ values) => commandOf("discard", subject, { yes: true, purge: Boolean(values["--purge"]) });
     const title = `Discard ${subject.onHost ? "the old" : "this site's"} disks of ${subject.title}`;
-    confirmLoss({ title, label: "Discard", typed: "discard", fields: (values) => subject.onHost && purgeField(values), command });
+    const fields = (/** @type {Values} */ values) => subject.onHost && purgeField(values);
+    confirmLoss(subject, { title, label: "Discard", typed: "discard", fields, command });
 }
 
 /** @param {Subject} subject */
@@ -80,6 +87,7 @@ function handover(subject) {
         title,
         label: "Hand over",
         danger: true,
+        subjects: vmsOf(subject),
         body: () => [
             h("p", {}, "The guests are shut down, and start at the other site when their last changes are there. Nothing is lost."),
             checkField("stopped", "Do not start"),
@@ -94,6 +102,7 @@ function release(subject) {
         title: `Release ${subject.title}`,
         text: "A VM that the other site has taken over meanwhile runs at both sites, until they talk. Make sure that nobody has done that.",
         label: "Release",
+        subjects: vmsOf(subject),
         command: commandOf("release", subject),
     });
 }
@@ -139,6 +148,7 @@ function remove({ name, site }) {
         title: `End the replication of ${name}`,
         label: "End",
         danger: true,
+        subjects: [sameVmAsNow(name)],
         body: (values) => (site
             ? h("p", {}, "The VM no longer survives the loss of its site. No disk is deleted at either site.")
             : [h("p", {}, "The VM no longer survives the loss of its host. Its replica is deleted."), purgeField(values)]),

@@ -8,6 +8,7 @@ import { checkField, selectField, textField } from "../lib/form.js";
 import { status, vmList } from "../lib/store.js";
 import { loaded } from "../lib/widgets.js";
 import { tagField } from "../vms/labels.js";
+import { sameVmAsNow } from "../vms/source.js";
 import { siteList, sizeText, wordsOrNone } from "./parts.js";
 
 /** @typedef {import("../lib/dialog.js").Values} Values */
@@ -80,6 +81,7 @@ export function moveHostCopy({ name, node, copy_host: present }) {
     openDialog({
         title: `Move the replica of ${name}`,
         label: "Move",
+        subjects: [sameVmAsNow(name)],
         body: () => [h("p", {}, "The VM is unprotected until the new replica is complete."), selectField("host", "To host", hosts)],
         ready: (values) => Boolean(values.host),
         command: (values) => ({ verb: "replica move", args: [name, values.host] }),
@@ -134,6 +136,7 @@ export function editReplica(replica) {
         title: `Replication of ${name}`,
         label: "Save",
         of: replica,
+        subjects: [sameVmAsNow(name)],
         source: listed("replica list", "vms", name),
         lists: { skipped: ", " },
         body: (_, { settings }) => (site ? settingFields : hostFields)(settings),

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // How a dialog finds its VM, disk or snapshot again. Commands give them by name, and a name can pass to another one.
+import { run } from "../lib/cli.js";
 
 /** @typedef {import("../lib/dialog.js").Subject} Subject */
 /** @typedef {{name: string, uuid: string}} Known */
@@ -35,6 +36,15 @@ function among(read, list, items, keyOf, titleOf) {
 /** Unlike `vm show`, the list waits for no host. @param {Known[]} vms */
 export function sameVms(vms) {
     return among({ verb: "vm list" }, "vms", vms, ({ name, uuid }) => `${name} ${uuid}`, ({ name }) => `VM ${name}`);
+}
+
+/** For a list without UUIDs: the VM that has the name as the dialog opens. @param {string} name @returns {Subject} */
+export function sameVmAsNow(name) {
+    /** @type {Known[]} */
+    let known = [];
+    const { read } = sameVms(known);
+    run(read, true).then((/** @type {{vms: Known[]}} */ { vms }) => { known = vms.filter((vm) => vm.name === name); }, () => {});
+    return { read, lost: (answer) => sameVms(known).lost(answer) };
 }
 
 /** @param {string} vm @param {import("./types.js").Disk} disk */

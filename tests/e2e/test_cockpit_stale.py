@@ -24,6 +24,12 @@ perform(GROUPS.flat().find(({ label }) => label === "Power off"), arguments[0]);
 while (!document.querySelector("dialog[open]")) await new Promise(requestAnimationFrame);
 document.querySelector("dialog form").requestSubmit();
 """
+# Makes the dry runs' answers late, as in a cluster that is in trouble.
+DELAY = """
+const { spawn } = window.cockpit;
+const silent = new Proxy({}, { get: () => () => silent });
+window.cockpit.spawn = (words, options) => (words.includes("--dry-run") ? silent : spawn(words, options));
+"""
 
 
 @pytest.fixture(autouse=True)
@@ -106,6 +112,19 @@ def test_a_new_loss_is_shown_first(lab: Lab, cluster: Cluster, page: RemotePage)
     cluster.run("rule", "remove", "order")
     submit(page, "Power off")
     page.expect("dns", node="")
+
+
+def test_without_an_answer_the_button_asks_again(cluster: Cluster, page: RemotePage) -> None:
+    take(cluster, "mine")
+    page.visit("/vms/db/snapshots")
+    page.press("Delete all snapshots")
+    page.wait_text("snapshot mine", *EFFECTS)
+    page.script(DELAY)
+    press(page, "Delete all snapshots")
+    expect_stop(page, "did not say in time")
+    assert snapshots(cluster) == ["mine"]
+    submit(page, "Delete all snapshots")
+    page.wait(lambda: snapshots(cluster) == [], "the second click deletes")
 
 
 def swap_names(cluster: Cluster) -> None:
