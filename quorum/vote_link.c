@@ -3,6 +3,7 @@
 
 #include "quorum/corosync_call.h"
 #include "quorum/corosync_client.h"
+#include "quorum/device_mute.h"
 
 #include <corosync/votequorum.h>
 #include <stdio.h>
@@ -21,6 +22,8 @@ struct vote_link {
 
 	struct rl_ring ring; /* the latest; votequorum's answer for it may still be to come */
 	bool have_ring;
+	uint32_t ring_hosts;
+	bool device_unmuted;	    /* false also while that is not known, as after a restart */
 	struct rl_ring answer_ring; /* the ring that `quorate` is about */
 	bool have_answer, quorate, changed;
 	struct vote_info info;
@@ -72,6 +75,7 @@ static void on_nodelist(votequorum_handle_t handle, uint64_t context, votequorum
 
 	l->ring = (struct rl_ring){ring.nodeid, ring.seq};
 	l->have_ring = true;
+	l->ring_hosts = n;
 }
 
 static void on_quorum(votequorum_handle_t handle, uint64_t context, uint32_t quorate, uint32_t n,
@@ -159,6 +163,8 @@ static void tell(struct vote_link *l)
 
 	if (!l->changed || !l->have_answer)
 		return;
+	if (!l->device_unmuted)
+		l->device_unmuted = device_unmute(l->ring_hosts);
 	/*
 	 * The answer to a question about the device is about the whole cluster; the device's record
 	 * always exists.
@@ -250,6 +256,13 @@ enum hv_rc vote_link_force(struct vote_link *l, uint32_t votes, char **ret_text)
 
 	if (!l->up || !l->info.known)
 		return HV_COROSYNC_DOWN;
+	if (l->info.device_has >= votes && !l->info.device_votes) {
+		enum hv_rc rc = device_mute(l->info.device_has, ret_text);
+
+		l->device_unmuted = false;
+		if (rc != HV_OK)
+			return rc;
+	}
 	/* This call also ends wait_for_all. quorum.cancel_wait_for_all can crash corosync 3.1.7. */
 	err = COROSYNC_CALL(votequorum_setexpected(l->handle, votes));
 	if (err == CS_OK)

@@ -58,6 +58,28 @@ def test_an_unannounced_shutdown_is_not_blamed_on_the_watchdog(lab, cluster):
 
 
 @pytest.mark.witness
+def test_one_host_is_forced_although_its_witness_is_gone_too(lab):
+    cluster = Cluster(lab)
+    cluster.wait_settled()
+    add_guests(lab, cluster, ["web1"])
+
+    def force():
+        lab.off("host3", "host2")
+        wait_until(lambda: not cluster.run("quorum", "force", "--off", "host2", "--yes", check=False).returncode, 90, "force", step=3)
+        cluster.wait_running(["web1"])
+
+    def votes(host):
+        return " ".join(lab.exec(host, "corosync-quorumtool", "-s", check=False).stdout.split())
+
+    force()
+    lab.on("host3", "host2")
+    for host in "host1", "host2":
+        wait_until(lambda: "Expected votes: 3 Highest expected: 3 Total votes: 3" in votes(host), 90, "the witness counts again")
+    cluster.wait_node("host2", "online")
+    force()
+
+
+@pytest.mark.witness
 @pytest.mark.watchdog("1", 2000)
 def test_without_the_witness_a_drain_warns_and_a_poweroff_by_systemd_spares_the_other_host(lab):
     cluster = Cluster(lab, host="host2")
