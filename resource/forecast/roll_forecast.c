@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "resource/forecast/roll_forecast.h"
 
+#include "base/text.h"
 #include "resource/controller/maintenance/roll_tied.h"
 #include "resource/forecast/what_if.h"
+
+#define VMS_NAMED 3
 
 /* A command with its parts. */
 struct order {
@@ -131,10 +134,14 @@ static char *why_not_resumed(const struct image *state, const struct node *n)
 				     n->name);
 }
 
-/* The first answer has judged the VMs that the drain restarts; others here need a tied VM. */
+/*
+ * The first answer has judged the VMs that the drain restarts; others here need a tied VM.
+ * `elsewhere` gets the first names of those on other hosts.
+ */
 static char *why_no_return(const struct image *state, const Hv__MoveObstacles *obstacles,
-			   const struct node *n, bool restart_vms)
+			   const struct node *n, bool restart_vms, struct buffer *elsewhere)
 {
+	size_t count = 0;
 	struct what_if *w = ask_return(state, obstacles, n);
 	char *text = steal_ptr(w->refusal);
 
@@ -146,7 +153,11 @@ static char *why_no_return(const struct image *state, const Hv__MoveObstacles *o
 			    hv_xasprintf("vm %s would not start again: %s", vm->name, why_of(vm));
 		else if (!set_find(&n->owned, cluster_vm_by_name(w->after, vm->name)))
 			text = objection(w->after, vm, restart_vms);
+		if (vm->change == WHAT_IF_RESTARTED && vm->from != n->id && count++ < VMS_NAMED)
+			buffer_join(elsewhere, ", ", "%s", vm->name);
 	}
+	if (count > VMS_NAMED)
+		buffer_printf(elsewhere, " and %zu more", count - VMS_NAMED);
 	what_if_free(w);
 	return text;
 }
@@ -156,17 +167,19 @@ static enum hv_rc judge_tied(const struct image *state, const Hv__MoveObstacles 
 {
 	_cleanup_free_ char *moves = steal_ptr(*text);
 	const struct vm *first = n->owned.items[0];
+	_cleanup_buffer_ struct buffer elsewhere = {0}, line = {0};
 
 	*text = why_not_resumed(state, n);
 	if (!*text)
-		*text = why_no_return(state, obstacles, n, restart_vms);
+		*text = why_no_return(state, obstacles, n, restart_vms, &elsewhere);
 	if (*text)
 		return HV_HELD;
+	buffer_printf(&line, "%s; to shut down meanwhile: %s", moves, first->name);
 	if (n->owned.count > 1)
-		*text = hv_xasprintf("%s; to shut down meanwhile: %s and %zu more", moves,
-				     first->name, n->owned.count - 1);
-	else
-		*text = hv_xasprintf("%s; to shut down meanwhile: %s", moves, first->name);
+		buffer_printf(&line, " and %zu more", n->owned.count - 1);
+	if (elsewhere.data)
+		buffer_printf(&line, "; for their rules also, on other hosts: %s", elsewhere.data);
+	*text = buffer_take(&line);
 	return HV_OK;
 }
 

@@ -90,6 +90,7 @@ static const struct field roll_turn_fields[] = {
 	TEXT(4, boot),
 	NUMBER(5, storages_lacking),
 	NUMBER(6, had_watchdog),
+	NUMBER(7, unfit_limit),
 };
 TABLE(roll_turn, "the rolling update's current host is damaged");
 #undef OF

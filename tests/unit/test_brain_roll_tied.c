@@ -52,7 +52,7 @@ static void up_to_resume(void)
 	assert_at(w, 1, ROLL_RESUMING);
 }
 
-static void cannot_start(hv_node_id id, const char *name)
+static void verdict(hv_node_id id, const char *name, const char *obstacle)
 {
 	Hv__VmFitness seen = HV__VM_FITNESS__INIT, *list[] = {&seen};
 	Hv__FitnessSeen body = HV__FITNESS_SEEN__INIT;
@@ -60,12 +60,17 @@ static void cannot_start(hv_node_id id, const char *name)
 
 	seen.uuid = (char *)uuid_of(name);
 	seen.definition = vm_definition(vm(w, name));
-	seen.obstacle = id == 1 ? "no firmware" : "no such device";
+	seen.obstacle = (char *)obstacle;
 	body.vms = list;
 	body.n_vms = 1;
 	ev.body_case = HV__EVENT__BODY_FITNESS_SEEN;
 	ev.fitness_seen = &body;
 	step(w, &ev, id);
+}
+
+static void cannot_start(hv_node_id id, const char *name)
+{
+	verdict(id, name, id == 1 ? "no firmware" : "no such device");
 }
 
 Test(roll_tied, the_refusal_names_the_option)
@@ -189,6 +194,37 @@ Test(roll_tied, one_that_its_own_host_cannot_start_is_not_stopped)
 	assert_ended(w, ROLL_STOPPED, HV_HELD, "vm db would not start again");
 }
 
+static void can_start(hv_node_id id, const char *name)
+{
+	verdict(id, name, "");
+}
+
+Test(roll_tied, an_update_that_makes_its_host_unfit_reaches_no_further_host)
+{
+	make();
+	can_start(1, "web1");
+	can_start(1, "db");
+	begin(false);
+	all_move();
+	host_says(w, OP_ROLL_UPDATE, HV_OK, "", false);
+	cannot_start(1, "web1");
+	tick(w, 5000);
+	assert_at(w, 1, ROLL_VERIFYING);
+	tick(w, 1000 * roll(w)->host_timeout_s);
+	assert_ended(w, ROLL_STOPPED, HV_TIMEOUT, "not vm web1: no firmware");
+	cr_assert_eq(node(w, 1)->admin, NODE_MAINTENANCE);
+}
+
+Test(roll_tied, a_host_that_was_unfit_before_its_update_is_healthy)
+{
+	make();
+	can_start(1, "db");
+	cannot_start(1, "web1");
+	begin(false);
+	all_move();
+	up_to_resume();
+}
+
 Test(roll_tied, a_device_ties_a_vm_without_live_migration)
 {
 	w = world_with_web1(3, 1);
@@ -225,6 +261,7 @@ Test(roll_tied, a_vm_elsewhere_that_needs_it_takes_restart_vms)
 	begin(false);
 	assert_ended(w, ROLL_STOPPED, HV_HELD, "vm app would be shut down and started again");
 	begin(true);
+	cr_assert(strstr(roll(w)->hosts[0].finding, "on other hosts: app"));
 	all_move();
 	up_to_resume();
 	all_move();

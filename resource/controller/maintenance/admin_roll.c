@@ -178,6 +178,6 @@ struct answer roll_resume_asked(struct cluster *c, struct node *n)
 	if (!has_turn(r, n))
 		return answer_ok(0);
 	r->turn.drained = r->turn.unsure = r->turn.had_watchdog = false;
-	r->turn.storages_lacking = roll_storages_lacking(c, n);
+	roll_note_health(c, n);
 	return answer_ok(0);
 }

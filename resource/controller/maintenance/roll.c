@@ -514,7 +514,7 @@ static void begin_drain(struct cluster *c, struct node *n)
 	struct roll_turn *t = &c->roll.turn;
 
 	if (!t->unsure && !t->updated) {
-		t->storages_lacking = roll_storages_lacking(c, n);
+		roll_note_health(c, n);
 		t->had_watchdog = n->watch.watchdog_ms != 0;
 	}
 	roll_enter(c, ROLL_DRAINING, 0); /* a drain ends by itself */

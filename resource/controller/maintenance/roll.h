@@ -62,7 +62,8 @@ char *roll_obstacle(const struct cluster *c);
 char *roll_unhealthy(const struct cluster *c, const struct node *n);
 /* A VM that the roll has shut down does not run yet, although its host is resumed; NULL: none. */
 char *roll_unstarted(const struct cluster *c, const struct node *n);
-uint32_t roll_storages_lacking(const struct cluster *c, const struct node *n);
+/* Remembers what the current host lacks already, which is then no fault. */
+void roll_note_health(struct cluster *c, const struct node *n);
 /* Must the quorum hold without this host, too, because its update program may still run? */
 bool roll_doubts_vote(const struct cluster *c, const struct node *n);
 /* Has the roll changed any host? */

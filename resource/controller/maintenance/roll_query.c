@@ -5,7 +5,9 @@
 #include "resource/controller/maintenance/roll.h"
 #include "resource/controller/maintenance/roll_ceph.h"
 #include "resource/controller/maintenance/roll_tied.h"
+#include "resource/placement/fitness.h"
 #include "resource/placement/storage.h"
+#include "resource/state/level.h"
 
 bool roll_is_step(const struct operation *op)
 {
@@ -79,7 +81,7 @@ static bool lacks(const struct storage *s, const struct node *n)
 	       standing != STANDING_EXCLUDED && !storage_standing_usable(standing);
 }
 
-uint32_t roll_storages_lacking(const struct cluster *c, const struct node *n)
+static uint32_t storages_lacking(const struct cluster *c, const struct node *n)
 {
 	uint32_t count = 0;
 
@@ -100,6 +102,43 @@ static char *storage_text(const struct cluster *c, const struct node *n)
 	return NULL;
 }
 
+/* A drain takes local disks along, so their VMs tell nothing of the host. */
+static bool tells_fitness(const struct cluster *c, const struct vm *vm)
+{
+	return vm->intent == INTENT_STARTED && !fitness_may_have_local_disk(c, vm);
+}
+
+void roll_note_health(struct cluster *c, const struct node *n)
+{
+	struct roll_turn *t = &c->roll.turn;
+
+	t->storages_lacking = storages_lacking(c, n);
+	t->unfit_limit = gate_open(c, GATE_ROLL_FITNESS);
+	for (size_t i = 0; t->unfit_limit && t->unfit_limit < UINT16_MAX && i < c->vms.count; i++) {
+		const char *verdict = vm_verdict(c->vms.items[i], n);
+
+		/* One that is not checked yet may have been unfit all along. */
+		t->unfit_limit += tells_fitness(c, c->vms.items[i]) && (!verdict || *verdict);
+	}
+}
+
+/* Else the next host's VMs would count as tied, and be shut down for the same update. */
+static char *unfit_text(const struct cluster *c, const struct node *n)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; c->roll.turn.unfit_limit && i < c->vms.count; i++) {
+		const struct vm *vm = c->vms.items[i];
+		const char *verdict = vm->fitness.n_unfit ? vm_verdict(vm, n) : NULL;
+
+		if (verdict && *verdict && tells_fitness(c, vm) &&
+		    ++count == c->roll.turn.unfit_limit)
+			return hv_xasprintf("%s can start fewer VMs than before, and not vm %s: %s",
+					    n->name, vm->name, verdict);
+	}
+	return NULL;
+}
+
 char *roll_unhealthy(const struct cluster *c, const struct node *n)
 {
 	const struct roll_turn *t = &c->roll.turn;
@@ -111,7 +150,7 @@ char *roll_unhealthy(const struct cluster *c, const struct node *n)
 		return hv_xasprintf("%s is not unfenced", n->name);
 	if (t->had_watchdog && cluster_watchdogs_on(c) && !n->watch.watchdog_ms)
 		return hv_xasprintf("%s does not feed its watchdog", n->name);
-	return roll_storages_lacking(c, n) > t->storages_lacking ? storage_text(c, n) : NULL;
+	return storages_lacking(c, n) > t->storages_lacking ? storage_text(c, n) : unfit_text(c, n);
 }
 
 char *roll_unstarted(const struct cluster *c, const struct node *n)
