@@ -20,6 +20,8 @@
 #define RING_CONF_MAX (1 << 16) /* bytes of a file */
 /* An empty file: corosync.conf was there before hvcluster (adoption.h). */
 #define ADOPTED_MARK "/etc/hvcluster/adopted"
+/* From ring-fetch, an empty file: a host with a newer list has just said that this one is not in it. */
+#define REMOVED_MARK HV_RUN_DIR "/removed"
 /* From clusterd for join-server: a symbolic link whose text is this host's address in the migration network. */
 #define MIGRATION_ADDRESS_FILE HV_RUN_DIR "/migration-address"
 

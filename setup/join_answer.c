@@ -5,6 +5,7 @@
 #include "proto/host_copy.h"
 #include "setup/adoption.h"
 #include "setup/check/gather.h"
+#include "setup/corosync_conf.h"
 #include "setup/join_admit.h"
 #include "setup/join_peer.h"
 #include "setup/qdevice.h"
@@ -88,6 +89,20 @@ static enum hv_rc send_text(struct call *c, const char *path, char **field)
 	*field = (char *)text.data;
 	c->sent = true;
 	return join_wire_send(c->wire, &c->response.base, &why);
+}
+
+/* By the version a refused host can tell that it was removed, and that this one is not merely behind. */
+static enum hv_rc send_ring(struct call *c)
+{
+	enum hv_rc rc = send_text(c, COROSYNC_CONF, &c->response.corosync_conf);
+	_cleanup_(ring_conf_done) struct ring_conf conf = {0};
+	_cleanup_datum_ gnutls_datum_t text = {0};
+	_cleanup_free_ char *why = NULL;
+
+	if (rc == HV_NOT_FOUND && call_read_text(c, COROSYNC_CONF, &text) == HV_OK &&
+	    ring_conf_read((const char *)text.data, &conf, &why) == HV_OK)
+		c->response.list_version = conf.version;
+	return rc;
 }
 
 static enum hv_rc send_qdevice(struct call *c)
@@ -242,7 +257,7 @@ static enum hv_rc handle(struct call *c, const Hv__JoinRequest *r)
 	case HV__JOIN_REQUEST__BODY_CHECK:
 		return measure(c, r->check);
 	case HV__JOIN_REQUEST__BODY_RING:
-		return send_text(c, COROSYNC_CONF, &c->response.corosync_conf);
+		return send_ring(c);
 	case HV__JOIN_REQUEST__BODY_CA:
 		return send_text(c, PKI_DIR "/ca-key.pem", &c->response.ca_key);
 	case HV__JOIN_REQUEST__BODY_QDEVICE:

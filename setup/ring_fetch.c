@@ -5,8 +5,11 @@
  *
  * clusterd runs it while this host has no quorum. It asks the other hosts of the old file for today's
  * one, writes that and has corosync read it. Exit status 0: there was a newer one.
+ * A host that was removed meanwhile gets none, and gives up its quorum device.
  */
+#include "base/file.h"
 #include "pki/files.h"
+#include "proto/ipc.h"
 #include "setup/adoption.h"
 #include "setup/command.h"
 #include "setup/corosync_conf.h"
@@ -15,6 +18,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #define ASK_MS 10000
 
@@ -25,7 +29,8 @@ static int fail(const char *what, const char *why)
 }
 
 /* The text of a file with a higher version; NULL: this member has none. */
-static char *ask_for_newer(const struct join_members *one, const struct ring_conf *conf)
+static char *ask_for_newer(const struct join_members *one, const struct ring_conf *conf,
+			   bool *is_removed)
 {
 	Hv__JoinRequest request = HV__JOIN_REQUEST__INIT;
 	Hv__JoinRing ring = HV__JOIN_RING__INIT;
@@ -40,6 +45,7 @@ static char *ask_for_newer(const struct join_members *one, const struct ring_con
 	request.ring = &ring;
 	if (join_ask(one, &request, ASK_MS, &answer, &who, &why) != HV_OK)
 		return NULL; /* it may be off, too */
+	*is_removed |= answer->rc == HV_NOT_FOUND && answer->list_version > conf->version;
 	if (answer->rc != HV_OK)
 		fail(one->list[0], answer->text);
 	else if (ring_conf_read(answer->corosync_conf, &theirs, &why) != HV_OK)
@@ -89,6 +95,19 @@ static enum hv_rc update_qdevice(char **ret_why)
 	return rc == HV_OK && unit_is("active", "corosync") ? qdevice_start(ret_why) : rc;
 }
 
+/* The witness knows the cluster only by its name, and would give this host the vote that the others need. */
+static int stand_down(void)
+{
+	_cleanup_free_ char *why = NULL;
+
+	if (access(REMOVED_MARK, F_OK) == 0)
+		return 1;
+	if (qdevice_stop("", &why) != HV_OK)
+		return fail("corosync-qdevice of a removed host", why);
+	file_replace(REMOVED_MARK, "", 0, &(struct file_options){.flags = FILE_VOLATILE});
+	return 1;
+}
+
 int main(void)
 {
 	_cleanup_datum_ gnutls_datum_t former = {0};
@@ -97,6 +116,7 @@ int main(void)
 	struct join_members members = {.root = "", .n_list = 1};
 	_cleanup_(ring_conf_done) struct ring_conf conf = {0};
 	struct pki_uses uses;
+	bool is_removed = false;
 	char *text = NULL;
 	size_t n;
 
@@ -112,8 +132,11 @@ int main(void)
 	n = join_other_addresses(&conf, list);
 	for (size_t i = 0; !text && i < n; i++) {
 		members.list = &list[i];
-		text = ask_for_newer(&members, &conf);
+		text = ask_for_newer(&members, &conf, &is_removed);
 	}
+	if (is_removed && !text)
+		return stand_down();
+	unlink(REMOVED_MARK);
 	if (!text)
 		return 1;
 	if (put(text, &former, &why) != HV_OK)

@@ -4,9 +4,12 @@
 #include "clusterd/process/logging.h"
 #include "clusterd/requests/command.h"
 #include "clusterd/views/view_now.h"
+#include "proto/ipc.h"
 #include "quorum/view.h"
+#include "setup/corosync_conf.h"
 
 #include <string.h>
+#include <unistd.h>
 
 /*
  * Names come from corosync's list, because after a boot the state is not known before an epoch has
@@ -45,6 +48,9 @@ static const char *own_obstacle(const struct view *v)
 
 	if (v->current)
 		return "there is no need to force anything: this host is part of an active cluster";
+	if (access(REMOVED_MARK, F_OK) == 0)
+		return "this host was removed or replaced, and its cluster goes on without it: its "
+		       "VMs would run twice";
 	if (s->disk_failed)
 		return "this host's disk failed: use another host, or repair it first";
 	switch (s->phase) {

@@ -181,6 +181,8 @@ static void ask(const struct join_members *m, Hv__JoinRequest *request, FILE *ou
 	fprintf(out, "%s: %s (try: %s)\ncluster '%s', %u links, own %s, key '%.*s', CA %s\n",
 		hv_rc_name(r->rc), r->text, r->hint, r->cluster, r->links, who.own,
 		(int)r->authkey.len, (char *)r->authkey.data, *r->ca_key ? "key" : "-");
+	if (r->list_version)
+		fprintf(out, "list of version %u\n", r->list_version);
 	if (*r->certificate) {
 		struct member host = {.root = guest, .name = "host2"};
 
@@ -403,6 +405,7 @@ Test(join, only_hosts_of_the_list_get_the_list_and_the_ca)
 	must_have(r->out,
 		  "REFUSED: only hosts of the cluster are answered: it shows no certificate");
 	must_have(r->out, "NOT_FOUND: host9 is no host of the cluster any more");
+	must_have(r->out, "list of version 2");
 	must_have(r->out, CONF);
 	must_have(r->out, "CA key");
 	cr_expect_eq(r->requests, 0);
