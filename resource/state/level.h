@@ -250,7 +250,7 @@
 	  "a forced new VM that fails is also cleaned up on the host that was asked")              \
 	X(NODE_LIST, 3, "adding and removing hosts while the cluster runs")                        \
 	X(REBOOT_ONLY, 19, "'roll --reboot only'")                                                 \
-	X(ROLL_FITNESS, 20, "a rolling update stops at a host that can no longer start some VMs")
+	X(ROLL_FITNESS, 20, "a rolling update stops if an updated host cannot start some VMs")
 
 enum gate {
 	GATE_NONE, /* of what was always there */

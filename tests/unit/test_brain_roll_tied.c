@@ -215,6 +215,22 @@ Test(roll_tied, an_update_that_makes_its_host_unfit_reaches_no_further_host)
 	cr_assert_eq(node(w, 1)->admin, NODE_MAINTENANCE);
 }
 
+Test(roll_tied, a_start_that_fails_on_an_updated_host_spares_the_next_host)
+{
+	w = world_with_web1(2, 2);
+	vm_set(w, "web1", "live_migration", "off");
+	begin(true);
+	up_to_resume();
+	tick(w, 1000);
+	checks(w);
+	result(w, "web1", HV_OK, ABSENT);
+	assert_vm(w, "web1", VM_STARTING, 1);
+	cr_assert_neq(roll(w)->phase, ROLL_UPDATING);
+	result(w, "web1", HV_HYPERVISOR, ABSENT);
+	assert_ended(w, ROLL_STOPPED, HV_FAILED, "vm web1 has failed to start on host1");
+	cr_assert_eq(node(w, 2)->admin, NODE_ACTIVE);
+}
+
 Test(roll_tied, a_host_that_was_unfit_before_its_update_is_healthy)
 {
 	make();

@@ -360,6 +360,7 @@ static void begin_reboot(struct cluster *c, struct node *n)
 static void settle_drained(struct cluster *c, struct node *n, const char *obstacle)
 {
 	struct roll *r = &c->roll;
+	_cleanup_free_ char *starting = r->turn.updated ? NULL : roll_starting(c);
 
 	if (!has_work_left(r)) {
 		wait_for_hosts(c, ROLL_VERIFYING);
@@ -367,8 +368,8 @@ static void settle_drained(struct cluster *c, struct node *n, const char *obstac
 		   node_reachable(n)) {
 		roll_resume_host(c, n); /* VMs of the host in trouble need the room */
 		wait_for_hosts(c, ROLL_WAITING);
-	} else if (obstacle) {
-		wait_out(c, obstacle);
+	} else if (obstacle || starting) {
+		wait_out(c, obstacle ? obstacle : starting);
 	} else if (r->drill.order) {
 		roll_enter(c, ROLL_STAGING, DRILL_PHASE_S);
 	} else if (r->turn.updated) {
@@ -482,8 +483,13 @@ static bool advance(struct cluster *c)
 	const struct roll_host *h = roll_current(r);
 	struct node *n = node_get(c, h->node);
 	enum roll_phase phase = r->phase;
+	/* The same update would leave no host that can start it. */
+	_cleanup_free_ char *failed =
+	    r->turn.unsure || r->turn.updated ? NULL : roll_failed_start(c);
 
-	if (is_leaving_cluster(c, n) && r->drill.order) {
+	if (failed) {
+		fail(c, HV_FAILED, "%s", failed);
+	} else if (is_leaving_cluster(c, n) && r->drill.order) {
 		fail(c, HV_CANCELLED, "%s is being removed", h->name);
 	} else if (is_leaving_cluster(c, n) && phase == ROLL_CHECKING) {
 		check_from(c, r->checked + 1);

@@ -62,6 +62,10 @@ char *roll_obstacle(const struct cluster *c);
 char *roll_unhealthy(const struct cluster *c, const struct node *n);
 /* A VM that the roll has shut down does not run yet, although its host is resumed; NULL: none. */
 char *roll_unstarted(const struct cluster *c, const struct node *n);
+/* A VM that went down during the roll has failed to start on a host that is done; NULL: none has. */
+char *roll_failed_start(const struct cluster *c);
+/* Such a VM whose start may still fail; NULL: none. */
+char *roll_starting(const struct cluster *c);
 /* Remembers what the current host lacks already, which is then no fault. */
 void roll_note_health(struct cluster *c, const struct node *n);
 /* Must the quorum hold without this host, too, because its update program may still run? */

@@ -160,6 +160,45 @@ char *roll_unstarted(const struct cluster *c, const struct node *n)
 	return vm ? hv_xasprintf("vm %s has not started again", vm->name) : NULL;
 }
 
+/* `roll continue` has a new operation, and so goes on despite a VM that is down already. */
+static bool went_down_in_roll(const struct cluster *c, const struct vm *vm)
+{
+	const struct operation *op = vm->downtime.ongoing ? cluster_op(c, c->roll.op) : NULL;
+
+	return op && vm->intent == INTENT_STARTED && !c->roll.drill.order &&
+	       vm->downtime.ongoing->began_wall_ms >= op->wall_ms &&
+	       gate_open(c, GATE_ROLL_FITNESS);
+}
+
+char *roll_failed_start(const struct cluster *c)
+{
+	const struct roll *r = &c->roll;
+
+	for (size_t i = 0; r->at && i < c->vms.count; i++) {
+		const struct vm *vm = c->vms.items[i];
+
+		for (size_t k = 0; k < vm->n_avoid && went_down_in_roll(c, vm); k++)
+			for (const struct roll_host *h = r->hosts; h < r->hosts + r->at; h++)
+				if (h->node == vm->avoid[k] && h->outcome == ROLL_HOST_DONE)
+					return hv_xasprintf(
+					    "vm %s has failed to start on %s, which "
+					    "was just updated",
+					    vm->name, h->name);
+	}
+	return NULL;
+}
+
+char *roll_starting(const struct cluster *c)
+{
+	for (size_t i = 0; c->roll.at && c->vms_in_state[VM_STARTING] && i < c->vms.count; i++) {
+		const struct vm *vm = c->vms.items[i];
+
+		if (vm->state == VM_STARTING && went_down_in_roll(c, vm))
+			return hv_xasprintf("vm %s is still starting", vm->name);
+	}
+	return NULL;
+}
+
 /* A host that is still to be checked before the first drain will answer for itself. */
 bool roll_doubts_vote(const struct cluster *c, const struct node *n)
 {
