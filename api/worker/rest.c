@@ -307,13 +307,22 @@ void rest_answer_text(struct call *call, const char *const *words, const char *t
 
 /* ---- /v1/run */
 
+/* Other routes take it so. Here it would be ignored, and the command carried out. */
+static bool asks_for_dry_run(const json_t *parameters)
+{
+	const json_t *given = json_object_get(parameters, "dry_run");
+	bool is_set = true;
+
+	return given && (!flag_read(given, &is_set) || is_set);
+}
+
 const char **run_words(const json_t *request)
 {
 	const json_t *list = json_object_get(request, "words");
 	size_t count = json_array_size(list);
 	_cleanup_free_ const char **words = NULL;
 
-	if (!json_is_array(list) || count > RUN_WORDS_MAX)
+	if (!json_is_array(list) || count > RUN_WORDS_MAX || asks_for_dry_run(request))
 		return NULL;
 	words = hv_xcalloc(count + 1, sizeof(*words));
 	for (size_t i = 0; i < count; i++)
@@ -333,13 +342,19 @@ static json_t *printed(const char *text, size_t len)
 void rest_answer_run(struct call *call)
 {
 	json_auto_t *request = call_body_object(call), *answer = NULL;
+	json_auto_t *query = request && call->request->n_query ? call_query(call) : NULL;
 	const json_t *input = json_object_get(request, "input");
 	_cleanup_free_ const char **words = run_words(request);
 	_cleanup_(attempt_done) struct attempt a = {.call = call, .line.words = words};
 	_cleanup_fclose_ FILE *in = NULL;
 
-	if (!request)
+	if (call->answered)
 		return;
+	if (asks_for_dry_run(query) || asks_for_dry_run(request)) {
+		call_refuse(call, 0, HV_USAGE, "the option among the words",
+			    "this path takes no 'dry_run'; nothing was done");
+		return;
+	}
 	if (!words || (input && !json_is_string(input))) {
 		call_refuse(call, 0, HV_USAGE, "{\"words\": [\"vm\", \"list\"]}",
 			    words ? "'input' is not a string" : RUN_WORDS_FAULT);

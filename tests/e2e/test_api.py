@@ -167,6 +167,10 @@ def test_files_are_the_callers_own(lab, cluster):
     assert admin.post("/v1/images", {"name": "x.iso"}).error == (400, "USAGE")
     ran = done(admin.post("/v1/run", {"words": ["vm", "notes", "web", "--file", "/etc/passwd"]}))
     assert ran["exit_status"] == 7 and "root:" not in cluster.run("vm", "notes", "web").stdout
+    words = {"words": ["vm", "notes", "web", "tried"]}
+    for path, body in ("/v1/run?dry_run=true", words), ("/v1/run", words | {"dry_run": True}):
+        assert admin.post(path, body).error == (400, "USAGE")
+    assert "tried" not in cluster.run("vm", "notes", "web").stdout
     assert done(admin.post("/v1/run", {"words": ["config", "save", "/tmp/stolen"]}))["exit_status"] == 2
     assert admin.get("/v1/config/save").status == 200 and lab.exec("host1", "test", "-e", "/tmp/stolen", check=False).returncode
     assert admin.request("PUT", "/v1/vms/web/notes?file=x").error == (400, "USAGE")
