@@ -37,10 +37,11 @@ function commandOf(verb, { uuid, id, target }, words = []) {
 
 /** @param {Point} point */
 function pin(point) {
+    const help = `Why it stays. Retention leaves a pinned restore point alone, but only on target ${point.target}.`;
     openDialog({
         title: `Pin restore point ${point.id}`,
         label: "Pin",
-        body: () => textField("note", "Note", { required: true, help: "Why it stays. Retention leaves a pinned restore point alone." }),
+        body: () => textField("note", "Note", { required: true, help }),
         command: ({ note }) => commandOf("backups pin", point, [note]),
     });
 }

@@ -11,8 +11,13 @@ import { button } from "./widgets.js";
 
 const MARGIN_PX = 8;
 
-/** @type {{label: string, items: MenuItem[], opener: HTMLElement} | null} */
+/** @type {{key: string, label: string, items: MenuItem[], opener: HTMLElement} | null} */
 let open = null;
+/**
+ * How often this drawing has had each label. Two rows may have the same, and a menu must keep its own row's items.
+ * @type {Map<string, number>}
+ */
+const drawn = new Map();
 
 function close() {
     open?.opener.focus({ preventScroll: true });
@@ -26,16 +31,18 @@ document.addEventListener("pointerdown", ({ target }) => {
 
 /**
  * Draws nothing if no item is left.
- * @param {string} label unique on the page
+ * @param {string} label
  * @param {(MenuItem | false | "" | null | undefined)[]} candidates
  * @param {string} [text] on the button, instead of three dots
  */
 export function menu(label, candidates, text) {
     const items = candidates.flatMap((item) => item || []);
-    const expanded = open?.label === label;
+    drawn.set(label, (drawn.get(label) ?? 0) + 1);
+    const key = `${drawn.get(label)} ${label}`;
+    const expanded = open?.key === key;
     if (open && expanded) open.items = items;
     const onclick = (/** @type {{currentTarget: HTMLElement}} */ event) => {
-        open = open?.label === label ? null : { label, items, opener: event.currentTarget };
+        open = open?.key === key ? null : { key, label, items, opener: event.currentTarget };
     };
     const props = { type: "button", "aria-label": label, "aria-haspopup": "menu", "aria-expanded": expanded, onclick };
     return items.length > 0 && h(`button.button.${text ? "secondary" : "plain"}`, props, text, icon(text ? "down" : "more"));
@@ -96,6 +103,7 @@ function itemView({ label, run, danger, reason, beginsGroup }) {
 }
 
 export function menuView() {
+    drawn.clear();
     if (!open?.opener.isConnected || !open.items.length) open = null;
     if (!open) return null;
     const { label, items, opener } = open;

@@ -378,6 +378,15 @@ def test_a_second_copy(cluster: Cluster, page: Browser) -> None:
     choose(page, f"restore point {point['id']}", "Copy to another target")
     submit(page, "Copy")
     page.wait(lambda: cluster.json("backups", "status", "vm01")["vms"][0]["copy_state"] == "ok", "the copy")
+    page.go("/vms/vm01/backups")
+    page.wait_text("copy from nas", "table", "Restore points")
+    for row in 0, 1:  # the point and its copy have one id
+        menu = page.all("button", f"Actions for restore point {point['id']}")[row]
+        target = page.script("return arguments[0].closest('tr').cells[1].innerText", menu)
+        menu.click()
+        page.click("menuitem", "Forget")
+        page.wait_text(f"from target {target} ", "dialog")
+        press(page, "Cancel")
     page.go("/backups/far")
     page.wait_text("copy from nas", "table", "Restore points")
     assert not page.errors()
