@@ -276,6 +276,13 @@ enum hv_rc cmd_device_change(struct cli *cli)
 
 	if (after)
 		warn_of_skipped_disk(cli, before->disk_list, after->disk_list);
+	if (rc != HV_OK && !dry_run_is_on() &&
+	    (has_setting(cli, "guard=") || has_setting(cli, "addresses=")))
+		cli_notice(
+		    cli, NOTICE_PARTLY_DONE,
+		    "if a host has refused, the new guard and addresses hold all the same, and "
+		    "may cut the guest off: see " QUOTED_CMD("hvcluster nic list %s"),
+		    cli->args[0]);
 	return rc;
 }
 
