@@ -207,7 +207,8 @@ void losses_of_backup(struct recovery *r, const Hv__Backup *b)
 					    : "hvcluster config restore FILE",
 		    "only a saved one has settings, fence devices, networks, named "
 		    "devices, firewall groups, rules, backup targets and jobs, receivers "
-		    "of alerts, projects, users and grants, and VMs without disks");
+		    "of alerts, projects, users and grants, and VMs without disks. "
+		    "Saved memory never comes back: such a VM boots");
 	if (!r->source->target)
 		return;
 	if (!*r->source->configuration)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vm export, vm rename, vm template and vm remove --delete-disks. */
 #include "base/clock.h"
+#include "cli/dry_run.h"
 #include "cli/output/notice.h"
 #include "cli/trash/trash.h"
 #include "cli/vm/labels.h"
@@ -86,6 +87,20 @@ enum hv_rc cmd_vm_rename(struct cli *cli)
 	return rc == HV_OK ? cli_task(cli, &task, &data.base, done) : rc;
 }
 
+static void foresee_thin_clones(struct cli *cli)
+{
+	Hv__VmShowRequest query = HV__VM_SHOW_REQUEST__INIT;
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+
+	query.name = (char *)cli->args[0];
+	if (dry_run_is_on() &&
+	    cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_VM_SHOW, &query.base, &r) ==
+		HV_OK &&
+	    r->vm_show->n_thin_clones)
+		dry_run_obstacle(cli, HV_REFUSED, THIN_CLONE_HINT, THIN_CLONE_NEEDS,
+				 r->vm_show->thin_clones[0], cli->args[0]);
+}
+
 enum hv_rc cmd_vm_template(struct cli *cli)
 {
 	bool undo = strcmp(cli->command->name, "untemplate") == 0;
@@ -96,8 +111,10 @@ enum hv_rc cmd_vm_template(struct cli *cli)
 
 	if (rc != HV_OK)
 		return rc;
-	if (undo)
+	if (undo) {
+		foresee_thin_clones(cli);
 		trash_warn_of_clones(cli, task.name);
+	}
 	data.undo = undo;
 	return cli_task(cli, &task, &data.base, undo ? "made a VM again" : "made a template");
 }

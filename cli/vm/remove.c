@@ -6,6 +6,7 @@
 #include "cli/output/notice.h"
 #include "cli/query.h"
 #include "cli/trash/trash.h"
+#include "cli/vm/write_check.h"
 
 #include <string.h>
 
@@ -110,7 +111,10 @@ static bool tell_lasting_obstacles(struct cli *cli, const Hv__ControlResponse *r
 	ways = wording_hint(cli->options.delete_disks ? r->not_deleted : r->not_removed, hint);
 	if (*why)
 		cli_obstacle(cli, ways, "%s", why);
-	return runs || *why;
+	if (!cli->options.delete_disks || !show->n_thin_clones)
+		return runs || *why;
+	cli_obstacle(cli, THIN_CLONE_HINT, THIN_CLONE_NEEDS, show->thin_clones[0], cli->args[0]);
+	return true;
 }
 
 static enum hv_rc show_plan(struct cli *cli)

@@ -24,6 +24,9 @@ enum hv_rc write_check_start(struct cli *cli, const char *vm, bool *ret_late);
 char *write_check_newer_image(struct cli *cli, const char *vm);
 /* As before a start, before the other site's rounds write to a VM's disks. */
 enum hv_rc write_check_copy(struct cli *cli, const char *vm);
+/* The words of dry runs, which run no step of the task that refuses it. */
+#define THIN_CLONE_NEEDS "VM %s is a thin clone of %s, and needs its disks"
+#define THIN_CLONE_HINT "delete the thin clones first"
 /* Before a template becomes a VM or is deleted: asks all hosts. Any other VM passes. */
 enum hv_rc write_check_template(struct cli *cli, const char *vm);
 /* As before a start, for the files that `vm overlay` names. */

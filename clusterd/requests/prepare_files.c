@@ -124,6 +124,29 @@ static void add_snapshot_files(const struct vm *vm, Hv__VmFiles *files)
 			MESSAGE_APPEND(files, snapshot_files, hv_xstrdup(t->files[i].path));
 }
 
+void warn_of_detached_disk(const struct cluster *c, const struct vm *vm, const Hv__VmTask *task,
+			   struct command_plan *plan)
+{
+	const struct snapshot_tree *t = &vm->snapshots;
+	_cleanup_free_ char *xml = NULL, *why = NULL;
+	_cleanup_kept_ struct kept_list kept = {0};
+	size_t len;
+
+	if (!t->n_files || task->purge || !cluster_trash_days(c) || !vm_xml(vm, &xml, &len, &why))
+		return;
+	kept_read(xml, len, &kept);
+	for (const struct snapshot_file *f = t->files; f < t->files + t->n_files; f++) {
+		if (!f->format || !f->top || kept_find(&kept, f->path))
+			continue;
+		command_plan_warn(plan,
+				  hv_xasprintf("the snapshots cannot come back from the trash, "
+					       "since they have the detached disk %.200s, which "
+					       "does not go there: attach it first to keep them",
+					       f->path));
+		return;
+	}
+}
+
 static void warn_of_site(const struct vm *vm, struct command_plan *plan)
 {
 	_cleanup_free_ char *former = steal_ptr(plan->warning);
@@ -153,6 +176,7 @@ enum hv_rc prepare_delete(const struct cluster *c, Hv__VmTask *task, struct comm
 		MESSAGE_APPEND(files, more_files, hv_xstrdup(vm->saved.leftover));
 	plan->warning = rbd_list_own(c, vm, files);
 	command_plan_warn(plan, need_storages_warning(c, vm, THEN_REFUSED));
+	warn_of_detached_disk(c, vm, task, plan);
 	if (gate_open(c, GATE_WHOLE_REMOVAL))
 		add_snapshot_files(vm, files);
 	if (vm_replica(vm) && role_may_run(vm->replica->role))

@@ -30,5 +30,8 @@ TASK_PREPARE_LIST(X)
 enum hv_rc task_prepare(const struct cluster *c, Hv__VmTask *task, struct command_plan *plan);
 /* For any prepared command, before it is proposed: only a trial needs a revert's definition. */
 void task_drop_reverted_definition(Hv__Command *cmd);
+/* For a task that puts the VM's snapshots into the trash. */
+void warn_of_detached_disk(const struct cluster *c, const struct vm *vm, const Hv__VmTask *task,
+			   struct command_plan *plan);
 
 #endif

@@ -129,6 +129,8 @@ enum hv_rc prepare_replace(const struct cluster *c, Hv__VmTask *task, struct com
 	command_plan_warn(plan, need_storages_warning(c, vm,
 						      "the present disks stay as loose files, and "
 						      "not in the trash, so no swap undoes this"));
+	if (!files_swap(files))
+		warn_of_detached_disk(c, vm, task, plan);
 	add_snapshot_files(vm, files);
 	for (size_t i = 0; i < files->n_files && task->n_claims < TASK_CLAIMS_MAX; i++)
 		if (*files->files[i]->image)

@@ -89,6 +89,8 @@ def test_the_trash_gives_way_to_a_guest_and_to_a_command(lab, cluster):
     assert not entries(cluster) and "running" in lab.exec("host1", "virsh", "domstate", "db").stdout
     told(cluster, *(f"entry {entry} in {SMALL}: the storage has only" for entry in ids))
 
+    wait_until(lambda: "small is too full" in cluster.run("vm", "remove", "db", "--delete-disks", "--stop", "--dry-run").stderr,
+               PATIENCE, "the dry run knows that the storage is full")
     assert "too full for the trash" in run(cluster, "vm stop db --force --wait", "vm remove db --delete-disks --yes --wait")
     fill("old", 700)
     fill("web", 700)
@@ -244,6 +246,8 @@ def test_an_undo_with_new_paths_deletes_no_removed_clone_unasked(lab, cluster):
     cluster.run("vm", "template", "gold", "--wait")
     cluster.run("vm", "clone", "gold", "web", "--wait")
     cluster.run("vm", "stop", "web", "--force", "--wait")
+    for line in "vm untemplate gold", "vm remove gold --delete-disks --yes":
+        assert [cluster.run(*line.split(), how, check=False).returncode for how in ("--dry-run", "--wait")] == [4, 4]
     (lab.shared / "twin.xml").write_text(f"<domain type='kvm'><name>twin</name><uuid>{cluster.vms()['gold']['uuid']}</uuid>"
                                          "<memory>32768</memory><os><type>hvm</type></os></domain>")
     for name in "web", "gold":
@@ -279,6 +283,13 @@ def test_a_swap_names_the_disks_that_it_discards_or_cannot_set_aside(lab, cluste
     swap = "trash", "restore", entry, "--swap", "--dry-run"
     said = cluster.run(*swap).stderr
     assert "disk vdc is newer than the entry" in said and "loose files" not in said
+
+    cluster.run("vm", "create", "two", *small, "--disk", "4M")
+    cluster.run("vm", "snapshot", "create", "two", "both", "--wait")
+    removal = "vm", "remove", "two", "--delete-disks", "--dry-run"
+    assert "cannot come back" not in cluster.run(*removal).stderr
+    cluster.run("disk", "remove", "two", "vdb", "--wait")
+    assert "snapshots cannot come back" in cluster.run(*removal).stderr
 
     cluster.run("vm", "create", "other", "--storage", "own", "--host", "host2", *small)
     lab.exec("host2", "qemu-img", "create", "-q", "-f", "qcow2", f"{OWN}/data.qcow2", "8M")
