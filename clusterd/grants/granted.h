@@ -49,6 +49,8 @@ struct answer granted_place(const struct cluster *c, const struct project *p, co
 /* A sealed plan. `model` may be NULL: the VM whose devices the definition may have, too. */
 struct answer granted_definition(const struct cluster *c, const struct project *p,
 				 const struct vm *model, const char *xml, const Hv__VmFiles *files);
+/* The networks of the definition that a revert brings back; `xml` may be "". The host judges the whole again. */
+struct answer granted_revert(const struct cluster *c, const struct vm *vm, const char *xml);
 /* NULL: `vm` is NULL, or its texts cannot be joined. The caller frees. */
 char *granted_xml_of(const struct vm *vm);
 

@@ -12,6 +12,7 @@
 #include "proto/change.pb-c.h"
 #include "proto/granted.h"
 #include "proto/message.h"
+#include "proto/snapshot.pb-c.h"
 #include "resource/controller/firewall/firewall.h"
 #include "resource/controller/task/swap.h"
 #include "resource/state/level.h"
@@ -297,6 +298,14 @@ static struct answer check_planned_change(const struct cluster *c, const Hv__VmT
 
 /* ---- all tasks */
 
+static struct answer check_snapshot(const struct cluster *c, const struct vm *vm,
+				    const Hv__SnapshotTask *d)
+{
+	struct answer a = granted_fields(d, "action,name,description,memory,needs");
+
+	return a.rc == HV_OK && d->needs ? granted_revert(c, vm, d->needs->xml) : a;
+}
+
 static struct answer check_data(const struct cluster *c, const struct task_kind *kind,
 				const struct vm *vm, const void *data)
 {
@@ -309,7 +318,7 @@ static struct answer check_data(const struct cluster *c, const struct task_kind 
 			   ? granted_fields(data, "device,bytes,relative")
 			   : answer_not_granted("you to grow a shared or read-only disk");
 	if (kind == &task_snapshot)
-		return granted_fields(data, "action,name,description,memory,needs");
+		return check_snapshot(c, vm, data);
 	if (kind == &task_rename)
 		return hv_uuid_valid(((const Hv__VmRename *)data)->name)
 			   ? answer_not_granted(UUID_AS_NAME)

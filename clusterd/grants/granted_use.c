@@ -8,8 +8,10 @@
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/definition/host_use.h"
 #include "hypervisor/definition/kept.h"
+#include "proto/granted.h"
 #include "proto/image_name.h"
 #include "proto/new_files.h"
+#include "proto/revert_refusal.h"
 #include "proto/volume_name.h"
 #include "resource/controller/task/swap.h"
 #include "resource/state/network.h"
@@ -100,13 +102,17 @@ static struct answer check_disk(const struct use *u, xmlNodePtr disk)
 
 /* ---- other devices */
 
+static bool may_have_interface(const struct use *u, xmlNodePtr nic)
+{
+	return project_may_use(u->p, cluster_network_on(u->c, host_use_bridge(nic))) ||
+	       (u->replaced && host_use_in_model(u->model, nic));
+}
+
 static struct answer check_interface(const struct use *u, xmlNodePtr nic)
 {
 	const char *bridge = device_source(nic);
 
-	if (project_may_use(u->p, cluster_network_on(u->c, host_use_bridge(nic))))
-		return answer_ok(0);
-	if (u->replaced && host_use_in_model(u->model, nic))
+	if (may_have_interface(u, nic))
 		return answer_ok(0);
 	return answer_no(
 	    HV_NOT_PERMITTED,
@@ -136,4 +142,17 @@ struct answer granted_definition(const struct cluster *c, const struct project *
 			a = check_interface(&u, n);
 	}
 	return a.rc == HV_OK && added ? answer_not_granted("a VM with %s", added) : a;
+}
+
+struct answer granted_revert(const struct cluster *c, const struct vm *vm, const char *xml)
+{
+	_cleanup_free_ char *present_xml = granted_xml_of(vm);
+	_cleanup_doc_ xmlDocPtr doc = tree_read(xml), present = tree_read(present_xml);
+	const struct use u = {c, cluster_project(c, vm->project), NULL, vm, present};
+
+	TREE_NAMED (n, tree_section(doc, "devices"), "interface")
+		if (!may_have_interface(&u, n))
+			return answer_no(HV_REFUSED, GRANTED_HINT, UNLISTED_NETWORK_RETURNS,
+					 device_key(n));
+	return answer_ok(0);
 }

@@ -6,6 +6,7 @@
 #include "hypervisor/definition/pool_disk.h"
 #include "proto/image_name.h"
 #include "proto/new_files.h"
+#include "proto/revert_refusal.h"
 
 #define ASK ": ask an administrator"
 
@@ -132,9 +133,7 @@ static char *fault_of(const Hv__ProjectReach *reach, const char *present, const 
 	TREE_NAMED (n, tree_section(then, "devices"), "interface")
 		if (!host_use_in_model(now, n) &&
 		    !texts_have(reach->bridges, reach->n_bridges, host_use_bridge(n)))
-			return hv_xasprintf("interface %s would get back a network that the "
-					    "project does not list" ASK,
-					    device_key(n));
+			return hv_xasprintf(UNLISTED_NETWORK_RETURNS ASK, device_key(n));
 	return fault_of_disks(reach, present, xml, e);
 }
 

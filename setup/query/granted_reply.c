@@ -119,7 +119,8 @@ static const struct sieve_row rows[] = {
 	ROW(op_info, "id,kind,state,vm,uuid,node,target,attempt,rc,~text,done,total,permille,age_ms,ended,~summary,switched_off", by_uuid),
 	ROW(usage, "disks,age_ms", NULL),
 	ROW(disk_usage, "*", NULL),
-	ROW(revert_needs, "defined,saved,obstacles,~refusal", NULL),
+	/* The worker hands the definition on to clusterd, which checks it and finds the NICs' addresses. */
+	ROW(revert_needs, "xml,defined,saved,obstacles,~refusal", NULL),
 	ROW(revert_size, "*", NULL),
 	ROW(revert_obstacle, "node,~text", NULL),
 	ROW(can_run_answer, "obstacles", NULL),

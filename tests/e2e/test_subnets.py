@@ -19,7 +19,7 @@ from test_firewall_groups import NOT_PERMITTED, Owner
 
 TINY = "--memory 32M --vcpus 1 --disk 1M --wait"
 SERVER = "10.0.7.254"
-EXISTS = 4
+EXISTS = REFUSED = 4
 
 
 class Site:
@@ -187,6 +187,27 @@ def test_what_brings_a_former_definition_back_says_what_it_opens(site):
     site.run("vm snapshot remove web --all --yes --wait")
     kept = re.search(r"vm add (\S+)'", site.run("vm remove web --wait"))[1]
     assert "VM web is added OPEN" in site.run(f"vm add {kept} --dry-run")
+
+
+@pytest.mark.hosts(1)
+def test_an_owners_revert_is_checked_as_an_administrators(site):
+    def told(line, status=0):
+        done = owner.client.post("/v1/run", {"words": line.split()}).json()
+        assert done["exit_status"] == status, (line, done)
+        return done["output"] + done["errors"]
+    site.run("api enable", "network add back --private --subnet 10.0.7.0/24", "project add red --storage new --network lan --network back",
+             *(f"vm create {vm} {TINY} --stopped --project red --net back" for vm in ("web", "db")), "vm snapshot create web before --wait",
+             "nic set web 1 network=lan", "nic set db 1 ip=10.0.7.2", "firewall add web --vm web --network lan --allow ssh",
+             "project set red --network lan")
+    owner = Owner(site.cluster)
+    for how in "--dry-run", "--wait":
+        assert "would get back a network" in told(f"vm snapshot revert web before --yes {how}", REFUSED)
+    assert "web" not in site.run("network show back")
+    site.run("project set red --network lan --network back")
+    for how in "--dry-run", "--wait":
+        said = told(f"vm snapshot revert web before --yes {how}")
+        assert "gets a new address" in said and "VM web becomes OPEN" in said
+    assert len(site.ips("web")) == 1 and site.ips("web") != site.ips("db")
 
 
 @pytest.mark.hosts(1)
