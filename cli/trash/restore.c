@@ -150,11 +150,13 @@ static enum hv_rc restore_vm(struct cli *cli, const Hv__TrashList *all, Hv__Tras
 	if (rc != HV_OK)
 		return rc;
 	rc = labels_for_new_vm(cli, answer->plan->tags, answer->plan->notes, &labels, &add);
+	if (rc == HV_OK)
+		rc = new_vm_check_lacks(cli, answer->plan->name, answer->plan->xml,
+					cli->options.start);
 	if (rc != HV_OK)
 		return rc;
 	tell_remarks(cli, answer);
 	tell_other_ways(cli, e, answer->plan);
-	new_vm_check_lacks(cli, answer->plan->name, answer->plan->xml, false);
 	if (strcmp(e->kind, TRASH_VM) == 0 && !was_named_by_job(answer->plan))
 		restore_outcome_warn_of_jobs(cli, answer->plan);
 	answer->plan->files->start = cli->options.start;

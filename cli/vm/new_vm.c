@@ -296,8 +296,8 @@ enum hv_rc new_vm_check_lacks(struct cli *cli, const char *name, const char *xml
 				"no host can run VM " SUBJECT " as it was then: %s", name,
 				lacks.data);
 	if (lacks.len)
-		cli_notice(cli, NOTICE_VM_OBSTACLE, "VM %s cannot start on every host: %s", name,
-			   lacks.data);
+		cli_notice(cli, NOTICE_VM_OBSTACLE, "VM %s cannot start on %s host: %s", name,
+			   has_host ? "every" : "any", lacks.data);
 	return HV_OK;
 }
 

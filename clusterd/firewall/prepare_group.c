@@ -177,6 +177,37 @@ static enum doubt doubt_of(const struct peer_look *l, const struct vm *vm, bool 
 	return doubt;
 }
 
+static bool was_peer(const struct firewall_rule *r, const struct former_vm *vm)
+{
+	if (r->peer == PEER_TAG)
+		return tags_have(vm->tags, r->name);
+	return r->peer == PEER_VM && strlen(vm->name) == strcspn(r->name, "@") &&
+	       text_starts(r->name, vm->name);
+}
+
+/* An owner may take no name or tag of the administrators' rules, but a VM that comes back has its own. */
+static void warn_of_former_peers(const struct peer_look *l, const struct firewall_rule *r,
+				 const char *peer, struct command_plan *plan)
+{
+	const struct projects *all = cluster_projects(l->c);
+	const struct former_vm *latest = NULL;
+	size_t count = 0;
+
+	for (const struct former_vm *vm = all->former; vm < all->former + all->n_former; vm++) {
+		if (!cluster_project(l->c, vm->project) || !was_peer(r, vm))
+			continue;
+		count++;
+		if (!latest || vm->index > latest->index)
+			latest = vm;
+	}
+	if (latest)
+		command_plan_warn(plan,
+				  hv_xasprintf("%s also matches the removed VM %s of project %s%s, "
+					       "if an owner restores it",
+					       peer, latest->name, latest->project,
+					       count > 1 ? ", or an earlier one" : ""));
+}
+
 static void warn_of_peer(struct peer_look *l, const char *text, bool allows,
 			 struct command_plan *plan)
 {
@@ -215,6 +246,8 @@ static void warn_of_peer(struct peer_look *l, const char *text, bool allows,
 		    hv_xasprintf("no VM%s %s %s yet",
 				 firewall_belongs_to(l->g->name, NULL) ? "" : " of the project",
 				 lacks[r.peer], r.name));
+	if (allows && firewall_belongs_to(l->g->name, NULL))
+		warn_of_former_peers(l, &r, name, plan);
 	for (enum doubt doubt = BEHIND_ROUTER; doubt < DOUBTS; doubt++) {
 		if (counts[doubt] > NAMES_TOLD)
 			buffer_printf(&names[doubt], " and %zu more", counts[doubt] - NAMES_TOLD);

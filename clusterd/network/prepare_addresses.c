@@ -317,6 +317,21 @@ static enum hv_rc wish_for_new_nic(struct wishing *w, Hv__VmAdd *add, const Hv__
 	return HV_OK;
 }
 
+/* A copy from the trash has new MAC addresses and so new addresses, but the original's disks and seed. */
+static void warn_of_copied_addresses(struct wishing *w, const struct vm_nics *planned)
+{
+	for (const struct nic_address *e = w->former.at; e < w->former.at + w->former.count; e++) {
+		const struct network *net = cluster_network(w->c, e->network);
+		const struct ip_address *ip = &e->ip[!e->ip[0].family];
+		bool is_on = false;
+
+		for (size_t i = 0; net && i < planned->count; i++)
+			is_on |= strcmp(planned->at[i].bridge, net->bridge) == 0;
+		if (is_on && ip->family && !vm_nics_find(planned, e->mac))
+			warn_of_lost_address(w, ip, e->network, "it is a new VM");
+	}
+}
+
 enum hv_rc prepare_addresses_of_vm(const struct cluster *c, Hv__Command *cmd,
 				   struct command_plan *plan)
 {
@@ -346,6 +361,8 @@ enum hv_rc prepare_addresses_of_vm(const struct cluster *c, Hv__Command *cmd,
 	read_former(add, files, &w.former);
 	for (size_t i = 0; rc == HV_OK && i < planned.count; i++)
 		rc = wish_for_new_nic(&w, add, files, &planned.at[i], (uint32_t)i + 1);
+	if (rc == HV_OK && !w.returns && files && files->from_trash.len)
+		warn_of_copied_addresses(&w, &planned);
 	keep_present(&w, &planned);
 	return finish(&w, rc, false, task ? &task->nic_wishes : &add->nic_wishes);
 }

@@ -100,6 +100,17 @@ static enum hv_rc choose_asked(const struct wish *x, const struct asked_address 
 	return rc;
 }
 
+void warn_of_lost_address(struct wishing *w, const struct ip_address *ip, const char *network,
+			  const char *why)
+{
+	command_plan_warn(
+	    w->plan,
+	    hv_xasprintf("VM %s cannot keep %s on network %s, because %s: a guest that has "
+			 "this as a fixed address needs 'hvcluster vm cloud-init set %s --ip "
+			 "auto' or a change by hand before it starts",
+			 w->name, ip_text(ip).text, network, why, w->name));
+}
+
 /* Chooses the guest's former address. False: the guest must have another one. */
 static bool choose_known(const struct wish *x, const struct ip_address *ip, bool may_be_gateway)
 {
@@ -111,13 +122,7 @@ static bool choose_known(const struct wish *x, const struct ip_address *ip, bool
 	if (!why)
 		address_choose(&x->search, ip, x->choice, x->w->wishes);
 	else
-		command_plan_warn(
-		    x->w->plan,
-		    hv_xasprintf(
-			"VM %s cannot keep %s on network %s, because %s: a guest that has "
-			"this as a fixed address needs 'hvcluster vm cloud-init set %s --ip "
-			"auto' or a change by hand before it starts",
-			x->w->name, ip_text(ip).text, x->search.net->name, why, x->w->name));
+		warn_of_lost_address(x->w, ip, x->search.net->name, why);
 	return !why;
 }
 

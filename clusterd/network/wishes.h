@@ -24,5 +24,7 @@ struct wishing {
 /* Adds the wish of the planned definition's NIC with this number. */
 enum hv_rc wish_for_nic(struct wishing *w, const struct vm_nic *nic, uint32_t number,
 			const struct nic_ask *ask);
+void warn_of_lost_address(struct wishing *w, const struct ip_address *ip, const char *network,
+			  const char *why);
 
 #endif

@@ -211,6 +211,19 @@ def test_an_owners_revert_is_checked_as_an_administrators(site):
 
 
 @pytest.mark.hosts(1)
+def test_what_the_trash_gives_back_on_a_network(site):
+    site.run("network add back --private --subnet 10.0.7.0/24", "project add red --storage new", "settings set trash_days 3",
+             f"vm create web {TINY} --stopped --project red --tag front --net back --ssh-key '{KEY}'", "vm snapshot create web one --wait")
+    entry = re.search(r"trash restore (\w+)", site.run("vm snapshot revert web one --yes --wait"))[1]
+    assert "VM copy cannot keep 10.0.7.2" in site.run(f"trash restore {entry} --as copy --dry-run")
+    site.run("vm remove web --delete-disks --yes --wait", "network remove back --yes")
+    assert "no host can run" in site.refusal("trash restore web --start --dry-run")
+    for peer in "vm:web", "tag:front":
+        assert "removed VM web of project red" in site.run(f"firewall add db --allow ssh,from={peer} --dry-run")
+        assert "removed VM" not in site.run(f"firewall add db --incoming allow --block ssh,from={peer} --dry-run")
+
+
+@pytest.mark.hosts(1)
 def test_a_nic_whose_address_changes(site):
     site.run("network add back --private --subnet 10.0.7.0/29 --gateway 10.0.7.1 --range 10.0.7.2-10.0.7.3",
              f"vm create seeded {TINY} --stopped --net back --ssh-key '{KEY}'")
