@@ -52,6 +52,9 @@ static inline char *network_own_bridge(const char *name)
 #define PRIVATE_MTU_SAFE 1430 /* fits plain Ethernet, also over IPv6 */
 #define PRIVATE_MTU_MAX 9000
 #define ETHERNET_MTU 1500
+#define NEEDS_OTHER_MTU                                                                            \
+	"interface %s needs another MTU on that network, which a running guest does not learn"
+#define OTHER_MTU_WAYS "stop the VM first, or use 'nic add' and 'nic remove'"
 /* This VXLAN interface is in no bridge, and only learns who has sent to it (setup/check/probe_tunnel.c). */
 #define TUNNEL_PROBE_PORT "hvx-probe"
 #define TUNNEL_PROBE_VNI 0xffffff /* the highest */

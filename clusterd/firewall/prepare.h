@@ -20,6 +20,10 @@ enum hv_rc check_rule_traps(const struct cluster *c, const struct firewall_group
 /* ---- prepare_guard.c */
 enum hv_rc prepare_nic_guard(const struct cluster *c, Hv__NicGuard *guard,
 			     struct command_plan *plan);
+/* Lists the addresses to which `draft` newly binds NICs of `vm`, and which the cluster has not told the guest. */
+void untold_addresses_add(const struct cluster *c, const struct vm *vm, const struct vm *draft,
+			  struct buffer *list);
+void warn_of_untold_addresses(const struct buffer *list, struct command_plan *plan);
 /* Moves the settings guard= and addresses= from the change to its task, before the change is planned. */
 void nic_guard_take_settings(const struct vm *vm, Hv__VmChange *change, Hv__VmTask *task);
 /* Completes task->nic_guard, if there is one, from the planned definition. */

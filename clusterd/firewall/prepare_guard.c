@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Finds the NIC that guard= and addresses= are for, and warns of addresses that will not work. */
 #include "clusterd/firewall/prepare.h"
+#include "clusterd/network/nic_facts.h"
 #include "proto/message.h"
 #include "resource/controller/firewall/firewall.h"
+
+#define UNTOLD_BYTES 200
 
 static bool has_address(const struct name_list *list, const char *text)
 {
@@ -62,6 +65,42 @@ static void warn_of_addresses(const struct cluster *c, const struct vm *draft,
 	}
 }
 
+void untold_addresses_add(const struct cluster *c, const struct vm *vm, const struct vm *draft,
+			  struct buffer *list)
+{
+	_cleanup_vm_facts_ struct vm_facts facts = {0};
+	_cleanup_nic_guards_ struct nic_guards later = {0};
+
+	vm_facts_read_with(c, firewall_nics_of(c, vm), vm, &facts);
+	nic_guards_read(&draft->firewall, &later);
+	for (const struct vm_nic *nic = facts.nics->at; nic < facts.nics->at + facts.nics->count;
+	     nic++) {
+		_cleanup_nic_facts_ struct nic_facts n =
+		    nic_facts_of(&facts, nic->mac, nic->bridge);
+		const struct nic_guard *guard = nic_guards_get(&later, nic->mac);
+
+		if ((n.guards & GUARD_ADDRESS) || !(guard->guards & GUARD_ADDRESS) ||
+		    guard->addresses.count || !n.given.count || n.net->subnets.dhcp ||
+		    name_list_has(&nic->given, n.given.at[0]))
+			continue;
+		if (list->len < UNTOLD_BYTES)
+			buffer_join(list, ", ", "%s of VM %s", n.given.at[0], vm->name);
+		else if (list->data[list->len - 1] != '.')
+			buffer_printf(list, " ...");
+	}
+}
+
+void warn_of_untold_addresses(const struct buffer *list, struct command_plan *plan)
+{
+	if (list->len)
+		command_plan_warn(
+		    plan,
+		    hv_xasprintf("the guards allow only the cluster's address, which no DHCP "
+				 "server tells the guest: %s. A guest that uses another one is "
+				 "cut off until 'hvcluster nic set VM NIC ip=ADDRESS'",
+				 list->data));
+}
+
 /* Without guard->nic the NIC is the one that only `planned` has. The brain refuses malformed values. */
 static enum hv_rc complete(const struct cluster *c, const struct vm *vm,
 			   const struct vm_nics *planned, Hv__NicGuard *guard,
@@ -70,6 +109,7 @@ static enum hv_rc complete(const struct cluster *c, const struct vm *vm,
 	const struct vm_nics *present = firewall_nics_of(c, vm);
 	const struct vm_nic *nic = *guard->nic ? vm_nics_find(planned, guard->nic) : NULL;
 	_cleanup_draft_ struct vm draft = {0};
+	_cleanup_buffer_ struct buffer untold = {0};
 	_cleanup_free_ char *fault = NULL;
 
 	for (size_t i = 0; !*guard->nic && i < planned->count; i++)
@@ -87,8 +127,11 @@ static enum hv_rc complete(const struct cluster *c, const struct vm *vm,
 		MESSAGE_APPEND(guard, macs, hv_xstrdup(present->at[i].mac));
 	firewall_draft(vm, &draft);
 	fault = nic_guards_change(&draft.firewall, guard);
-	if (!fault)
+	if (!fault) {
 		warn_of_addresses(c, &draft, nic, plan);
+		untold_addresses_add(c, vm, &draft, &untold);
+		warn_of_untold_addresses(&untold, plan);
+	}
 	return firewall_binds(c, &draft) ? firewall_refuse_nics(vm->name, planned, plan) : HV_OK;
 }
 

@@ -82,10 +82,14 @@ static enum hv_rc check_set(const struct cluster *c, const Hv__VmSet *set,
 {
 	const struct vm *vm = cluster_vm_by_name(c, set->name);
 	_cleanup_draft_ struct vm draft = {0};
+	_cleanup_buffer_ struct buffer untold = {0};
 
 	if (!vm)
 		return HV_OK;
 	firewall_draft_set(vm, set, &draft);
+	if (draft.firewall.guard && vm->nic_addresses)
+		untold_addresses_add(c, vm, &draft, &untold);
+	warn_of_untold_addresses(&untold, plan);
 	for (size_t i = 0; i < set->n_attributes; i++)
 		if (strcmp(set->attributes[i]->key, "guard") == 0 && draft.firewall.nics &&
 		    strstr(draft.firewall.nics, "guard="))
@@ -101,6 +105,7 @@ static enum hv_rc check_assign(const struct cluster *c, const Hv__ProjectAssign 
 			       struct command_plan *plan)
 {
 	_cleanup_buffer_ struct buffer guarded = {0};
+	_cleanup_buffer_ struct buffer untold = {0};
 	enum hv_rc rc = HV_OK;
 
 	for (size_t i = 0; rc == HV_OK && i < assign->n_vms; i++) {
@@ -112,8 +117,10 @@ static enum hv_rc check_assign(const struct cluster *c, const Hv__ProjectAssign 
 		firewall_draft_assign(c, vm, assign, &draft);
 		if (draft.firewall.guard && !vm->firewall.guard && firewall_nics_of(c, vm)->count)
 			buffer_join(&guarded, ", ", "%s", vm->name);
+		untold_addresses_add(c, vm, &draft, &untold);
 		rc = check_change(c, vm, &draft, plan);
 	}
+	warn_of_untold_addresses(&untold, plan);
 	if (guarded.len)
 		command_plan_warn(
 		    plan,

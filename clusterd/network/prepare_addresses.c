@@ -154,6 +154,13 @@ static enum hv_rc keep_seeded(struct wishing *w, const struct vm_nic *nic,
 	return HV_OK;
 }
 
+/* It takes the address of its former network along: in its memory, or in its seed. */
+static bool brings_address(const struct wishing *w, const struct vm_nic *nic, const char *xml)
+{
+	return strcmp(vm_nics_find(w->present_nics, nic->mac)->bridge, nic->bridge) != 0 &&
+	       (w->vm->node || nic->given.count || is_seeded_by_log(xml, nic));
+}
+
 /* For the latest wish, about a NIC that the VM has. Its definition may stay the same, so the task's text tells the change. */
 static enum hv_rc follow_change(struct wishing *w, const struct vm_nic *nic, Hv__VmChange *change)
 {
@@ -176,7 +183,9 @@ static enum hv_rc follow_change(struct wishing *w, const struct vm_nic *nic, Hv_
 	    (moves || (wish->sets_serves && wish->serves != (had ? had->serves : 0))))
 		message_set(&change->note,
 			    moves ? "its address is changed" : "what it serves is changed");
-	if (moves && gives_address(wish) && (had || w->vm->node))
+	if ((moves && gives_address(wish) && (had || w->vm->node)) ||
+	    ((moves ? gives_address(wish) : had && (had->ip[0].family || had->ip[1].family)) &&
+	     brings_address(w, nic, change->xml)))
 		command_plan_warn(w->plan,
 				  hv_xasprintf("a guarded guest is cut off until it uses the new "
 					       "address. With DHCP that takes "

@@ -14,10 +14,14 @@
 struct told {
 	struct buffer names;
 	size_t count;
+	const struct vm *last;
 };
 
 static void note(struct told *t, const struct vm *vm)
 {
+	if (vm == t->last) /* for another of its NICs */
+		return;
+	t->last = vm;
 	if (t->count++ < NAMES_TOLD)
 		buffer_join(&t->names, ", ", "%s", vm->name);
 }

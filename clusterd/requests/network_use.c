@@ -3,7 +3,9 @@
 
 #include "base/text.h"
 #include "clusterd/requests/vm_xml.h"
+#include "hypervisor/xml/tree.h"
 #include "proto/message.h"
+#include "proto/network_name.h"
 #include "proto/query_kind.h"
 #include "resource/state/network.h"
 
@@ -99,6 +101,53 @@ enum hv_rc prepare_network_remove(const struct cluster *c, const Hv__NetworkRemo
 		    vm->name,
 		    may_stay ? "; with " OPT("--force") " the VMs stay on the bridge" : "");
 		return HV_REFUSED;
+	}
+	return HV_OK;
+}
+
+static const char *bridge_of(xmlNodePtr nic)
+{
+	return tree_get(nic, "source", "bridge");
+}
+
+/* What the guest is told at its start (hypervisor/network/private_nic.c); "": nothing. The caller frees. */
+static char *told_mtu(const struct cluster *c, xmlNodePtr nic)
+{
+	const struct network *net = cluster_network_on(c, bridge_of(nic));
+
+	if (!network_bridge_is_private(bridge_of(nic)))
+		return hv_xstrdup(tree_get(nic, "mtu", "size"));
+	return net && net->mtu && net->mtu != ETHERNET_MTU &&
+		       text_starts(tree_get(nic, "model", "type"), "virtio")
+		   ? hv_xasprintf("%u", net->mtu)
+		   : hv_xstrdup("");
+}
+
+static bool changes_mtu(const struct cluster *c, xmlNodePtr before, xmlNodePtr after)
+{
+	_cleanup_free_ char *had = told_mtu(c, before), *gets = told_mtu(c, after);
+
+	return (network_bridge_is_private(bridge_of(before)) ||
+		network_bridge_is_private(bridge_of(after))) &&
+	       strcmp(bridge_of(before), bridge_of(after)) != 0 && strcmp(had, gets) != 0;
+}
+
+enum hv_rc network_check_mtus(const struct cluster *c, const char *present, const char *planned,
+			      struct command_plan *plan)
+{
+	const bool matters =
+	    strstr(present, PRIVATE_BRIDGE_PREFIX) || strstr(planned, PRIVATE_BRIDGE_PREFIX);
+	_cleanup_doc_ xmlDocPtr now = matters ? tree_read(present) : NULL;
+	_cleanup_doc_ xmlDocPtr then = matters ? tree_read(planned) : NULL;
+
+	TREE_NAMED (nic, tree_section(then, "devices"), "interface") {
+		xmlNodePtr before = *device_key(nic) ? device_find(now, device_key(nic)) : NULL;
+
+		if (before && changes_mtu(c, before, nic)) {
+			command_plan_text(plan, NEEDS_OTHER_MTU, device_key(nic));
+			plan->hint = OTHER_MTU_WAYS;
+			return HV_REFUSED;
+		}
 	}
 	return HV_OK;
 }

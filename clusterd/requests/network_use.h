@@ -12,6 +12,10 @@ void network_resolve_query(const struct cluster *c, Hv__Query *query);
 /* For `nic add` and `nic set`. */
 void network_resolve_change(const struct cluster *c, Hv__VmChange *change);
 
+/* Refuses the change of a running VM that moves a NIC to another MTU. Its host, which knows the guest's own, checks again. */
+enum hv_rc network_check_mtus(const struct cluster *c, const char *present, const char *planned,
+			      struct command_plan *plan);
+
 /* Does a VM's definition have this word as a bridge? */
 bool network_name_is_used(const struct cluster *c, const char *name);
 /* Refuses while a VM uses the network. */

@@ -21,7 +21,7 @@ static const struct {
 static const char *const remedies[SETUP_ROWS] = {
     [SETUP_ROW_FIRMWARE_COPY] = "remove the cause; the host tries again by itself",
     [SETUP_ROW_NETWORK] = ("restore the bridge, the uplink or its link; or leave the host out with "
-			   "'hvcluster network add --hosts'"),
+			   "'hvcluster network set --hosts'"),
 };
 
 static char *lock_differs(const struct node *n, const char *wanted)

@@ -230,6 +230,8 @@ enum hv_rc prepare_change(const struct cluster *c, Hv__VmTask *task, struct comm
 							       .present = xml,
 							       .clash_hint = CLASH_HINT},
 				      plan);
+	if (rc == HV_OK && vm->node && !change->skip_hosts)
+		rc = network_check_mtus(c, xml, change->xml, plan);
 	if (rc == HV_OK)
 		rc = prepare_task_guard(c, task, change->xml, plan);
 	if (rc == HV_OK)

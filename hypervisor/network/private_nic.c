@@ -78,9 +78,7 @@ char *private_nic_move_obstacle(xmlNodePtr live, xmlNodePtr wanted)
 	mtu = mtu_for(wanted);
 	if (tree_is(live, "mtu", "size", mtu))
 		return NULL;
-	return hv_xasprintf("interface %s needs another MTU on that network, which a running guest "
-			    "does not learn: stop the VM first, or use 'nic add' and 'nic remove'",
-			    device_key(live));
+	return hv_xasprintf(NEEDS_OTHER_MTU ": " OTHER_MTU_WAYS, device_key(live));
 }
 
 /* ---- announcements */

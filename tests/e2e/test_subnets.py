@@ -211,6 +211,21 @@ def test_an_owners_revert_is_checked_as_an_administrators(site):
 
 
 @pytest.mark.hosts(1)
+def test_what_cuts_a_guest_off_says_so(site):
+    site.run("network add back --private --subnet 10.0.7.0/24", "network add other --private --subnet 10.0.8.0/24", "project add red",
+             "network set lan --subnet 10.9.0.0/24", f"vm create untold {TINY} --stopped --net lan", "nic add untold lan",
+             f"vm create seeded {TINY} --stopped --net back --ssh-key '{KEY}'", f"vm create web {TINY} --net back")
+    for line in "vm set untold guard=on", "nic set untold 1 guard=on", "project assign red untold":
+        assert "10.9.0.2 of VM untold" in site.run(f"{line} --dry-run")
+    assert "cut off" not in site.run("vm set web guard=on"), "DHCP has told it"
+    assert "cut off" in site.run("nic set seeded 1 network=other --dry-run"), "cloud-init keeps the former address"
+    for network in "other", "back":
+        assert "cut off" in site.run(f"nic set web 1 network={network} --wait")
+    assert "another MTU" in site.refusal("nic set web 1 network=lan --dry-run")
+    assert site.run("network set lan --subnet fd00:9::/64 --dry-run").count("untold") == 1
+
+
+@pytest.mark.hosts(1)
 def test_what_the_trash_gives_back_on_a_network(site):
     site.run("network add back --private --subnet 10.0.7.0/24", "project add red --storage new", "settings set trash_days 3",
              f"vm create web {TINY} --stopped --project red --tag front --net back --ssh-key '{KEY}'", "vm snapshot create web one --wait")
