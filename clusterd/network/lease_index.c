@@ -161,11 +161,21 @@ struct indexed_lease *const *lease_index_of(const struct lease_index *x, const c
 	return *ret_count ? all + first : NULL;
 }
 
+static const char *tenant_at(const struct lease_index *x, const char *bridge, size_t n)
+{
+	const size_t at =
+	    set_lower(&x->tenants, &(struct bridge_tenant){(char *)bridge, "", 0}) + n;
+	const struct bridge_tenant *t = at < x->tenants.count ? x->tenants.items[at] : NULL;
+
+	return t && strcmp(t->bridge, bridge) == 0 ? t->project : NULL;
+}
+
 bool lease_index_is_shared(const struct lease_index *x, const char *bridge)
 {
-	const size_t second =
-	    set_lower(&x->tenants, &(struct bridge_tenant){(char *)bridge, "", 0}) + 1;
-	const struct bridge_tenant *t = second < x->tenants.count ? x->tenants.items[second] : NULL;
+	return tenant_at(x, bridge, 1);
+}
 
-	return t && strcmp(t->bridge, bridge) == 0;
+const char *lease_index_tenant(const struct lease_index *x, const char *bridge)
+{
+	return lease_index_is_shared(x, bridge) ? NULL : tenant_at(x, bridge, 0);
 }

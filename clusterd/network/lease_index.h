@@ -44,5 +44,7 @@ struct indexed_lease *const *lease_index_of(const struct lease_index *x, const c
 					    size_t *ret_count);
 /* Do VMs of several projects have a NIC on this bridge? */
 bool lease_index_is_shared(const struct lease_index *x, const char *bridge);
+/* The only project whose VMs have a NIC on this bridge; NULL: there are none, or several. */
+const char *lease_index_tenant(const struct lease_index *x, const char *bridge);
 
 #endif

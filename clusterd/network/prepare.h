@@ -5,10 +5,18 @@
 
 #include "clusterd/requests/command_plan.h"
 #include "proto/change.pb-c.h"
+#include "resource/state/network.h"
 
 /* ---- prepare_subnets.c */
 enum hv_rc prepare_network_add(const struct cluster *c, const Hv__NetworkAdd *add,
 			       struct command_plan *plan);
+
+/* For a NIC that a VM of this project gets on `net`. Both may be NULL. */
+void warn_of_second_project(const struct cluster *c, const struct network *net, const char *project,
+			    struct command_plan *plan);
+/* The same for any prepared command, if it assigns VMs to a project, or lists networks for one. */
+void warn_of_shared_networks(const struct cluster *c, const Hv__Command *cmd,
+			     struct command_plan *plan);
 
 /* ---- prepare_addresses.c */
 /* The settings ip= and serves= of `nic add` and `nic set`. NULL: not given. */

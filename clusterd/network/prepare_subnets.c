@@ -2,10 +2,12 @@
 /* Checks a network's new subnets against the guests that are on it. */
 #include "clusterd/firewall/prepare.h"
 #include "clusterd/network/free_address.h"
+#include "clusterd/network/lease_index.h"
 #include "clusterd/network/nic_facts.h"
 #include "clusterd/network/prepare.h"
 #include "proto/network_name.h"
 #include "resource/controller/network/network.h"
+#include "resource/state/project.h"
 
 #include <sys/socket.h>
 
@@ -149,6 +151,16 @@ static void warn_of_others(const struct subnets *old, const struct subnets *next
 			      next->of->server));
 }
 
+static bool is_on(const struct cluster *c, const struct vm *vm, const struct network *net)
+{
+	const struct vm_nics *nics = firewall_nics_of(c, vm);
+
+	for (size_t i = 0; i < nics->count; i++)
+		if (strcmp(nics->at[i].bridge, net->bridge) == 0)
+			return true;
+	return false;
+}
+
 /* A host that is left out serves the network no more, but nothing moves its guests. */
 static void warn_of_stranded(const struct cluster *c, const struct network *net,
 			     const Hv__NetworkAdd *add, struct command_plan *plan)
@@ -157,12 +169,8 @@ static void warn_of_stranded(const struct cluster *c, const struct network *net,
 
 	for (size_t i = 0; add->n_hosts && i < cluster_vm_count(c); i++) {
 		const struct vm *vm = cluster_vm_at(c, i);
-		const struct vm_nics *nics = firewall_nics_of(c, vm);
-		bool uses = false;
 
-		for (size_t k = 0; k < nics->count; k++)
-			uses |= strcmp(nics->at[k].bridge, net->bridge) == 0;
-		if (uses && vm->node &&
+		if (is_on(c, vm, net) && vm->node &&
 		    !texts_have(add->hosts, add->n_hosts, cluster_node(c, vm->node)->name))
 			note(&stranded, vm);
 	}
@@ -204,4 +212,98 @@ enum hv_rc prepare_network_add(const struct cluster *c, const Hv__NetworkAdd *ad
 	if (rc == HV_OK && !net.vni)
 		warn_of_others(before, &next, plan);
 	return rc;
+}
+
+/* ---- names, which projects' VMs have only on a network without other projects (dhcp_message.c) */
+
+/* The project whose VMs lose their names on `net` when `project` joins it; NULL: none. */
+static const char *loser_of_names(const struct cluster *c, const struct network *net,
+				  const char *project)
+{
+	const char *tenant;
+
+	if (!net || !net->subnets.dhcp || !project || !*project)
+		return NULL;
+	while (!kept_cache_fill(kept_cache_main(), c))
+		continue;
+	tenant = lease_index_tenant(kept_cache_main()->leases, net->bridge);
+	return tenant && strcmp(tenant, project) != 0 ? tenant : NULL;
+}
+
+static void warn_of_names(const struct network *net, const char *loser, const char *project,
+			  struct command_plan *plan)
+{
+	command_plan_warn(plan,
+			  hv_xasprintf("the VMs of project %s LOSE THEIR DNS NAMES on network %s "
+				       "while project %s has a VM there",
+				       loser, net->name, project));
+}
+
+/* An owner learns nothing of the other project; the administrator was warned when the network was listed. */
+void warn_of_second_project(const struct cluster *c, const struct network *net, const char *project,
+			    struct command_plan *plan)
+{
+	const char *loser = plan->by_owner ? NULL : loser_of_names(c, net, project);
+
+	if (loser)
+		warn_of_names(net, loser, project, plan);
+}
+
+/* The projects on the network afterwards count, since all VMs of one may go to the other. */
+static void warn_of_assignment(const struct cluster *c, const struct network *net,
+			       const Hv__ProjectAssign *assign, struct command_plan *plan)
+{
+	const char *other = NULL;
+	bool joins = false;
+
+	for (size_t i = 0; i < assign->n_vms; i++) {
+		const struct vm *vm = cluster_vm_by_name(c, assign->vms[i]);
+
+		joins |= vm && is_on(c, vm, net);
+	}
+	if (!joins || lease_index_is_shared(kept_cache_main()->leases, net->bridge))
+		return;
+	for (size_t i = 0; !other && i < cluster_vm_count(c); i++) {
+		const struct vm *vm = cluster_vm_at(c, i);
+
+		if (vm->project && strcmp(vm->project, assign->project) != 0 && is_on(c, vm, net) &&
+		    !texts_have(assign->vms, assign->n_vms, vm->name))
+			other = vm->project;
+	}
+	if (other)
+		warn_of_names(net, other, assign->project, plan);
+}
+
+/* A project that only lists the network counts too: its owners may join at any time, unwarned. */
+static void warn_of_listing(const struct cluster *c, const struct network *net,
+			    const Hv__ProjectSet *set, struct command_plan *plan)
+{
+	const struct projects *all = cluster_projects(c);
+	const char *loser = loser_of_names(c, net, set->name);
+
+	if (!texts_have(set->networks, set->n_networks, net->name) ||
+	    project_may_use(cluster_project(c, set->name), net))
+		return;
+	for (size_t i = 0; !loser && i < all->n_items; i++)
+		if (project_may_use(&all->items[i], net))
+			loser = all->items[i].name;
+	if (loser)
+		warn_of_names(net, loser, set->name, plan);
+}
+
+void warn_of_shared_networks(const struct cluster *c, const Hv__Command *cmd,
+			     struct command_plan *plan)
+{
+	const bool lists = cmd->body_case == HV__COMMAND__BODY_PROJECT_SET;
+	const bool assigns = cmd->body_case == HV__COMMAND__BODY_PROJECT_ASSIGN &&
+			     *cmd->project_assign->project && !cmd->project_assign->restored;
+
+	for (size_t i = 0; (lists || assigns) && i < cluster_network_count(c); i++) {
+		const struct network *net = cluster_network_at(c, i);
+
+		if (net->subnets.dhcp && lists)
+			warn_of_listing(c, net, cmd->project_set, plan);
+		else if (net->subnets.dhcp)
+			warn_of_assignment(c, net, cmd->project_assign, plan);
+	}
 }

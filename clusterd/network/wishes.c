@@ -2,6 +2,7 @@
 #include "clusterd/network/wishes.h"
 
 #include "clusterd/network/free_address.h"
+#include "clusterd/network/prepare.h"
 #include "proto/granted.h"
 #include "proto/message.h"
 #include "resource/controller/network/network.h"
@@ -334,5 +335,7 @@ enum hv_rc wish_for_nic(struct wishing *w, const struct vm_nic *nic, uint32_t nu
 	}
 	if (rc == HV_OK)
 		warn_of_twins(w, nic, ask);
+	if (rc == HV_OK && is_new(w, nic))
+		warn_of_second_project(w->c, net, w->project, w->plan);
 	return rc;
 }

@@ -487,6 +487,7 @@ enum hv_rc command_prepare(const struct cluster *c, Hv__Command *cmd, struct com
 		warn_of_factors(c, cmd, ret);
 		warn_of_stale_rules(c, cmd, ret);
 		warn_of_guests(c, cmd, ret);
+		warn_of_shared_networks(c, cmd, ret);
 	}
 	return rc;
 }

@@ -239,6 +239,20 @@ def test_what_the_trash_gives_back_on_a_network(site):
 
 
 @pytest.mark.hosts(1)
+def test_a_second_project_on_a_network_is_said_to_end_its_names(site):
+    def warns(line):
+        return "project red LOSE THEIR DNS NAMES on network back" in site.run(f"{line} --dry-run")
+    site.run("network add back --private --subnet 10.0.7.0/24", "project add red --network back", "project add blue")
+    assert warns("project set blue --network back") and not warns("project set red --network back --network lan")
+    site.run(f"vm create web {TINY} --stopped --project red --net back", f"vm create free {TINY} --stopped --net back",
+             f"vm create far {TINY} --stopped --project blue --net lan")
+    for line in "project assign blue free", "nic add far back", "nic set far 1 network=back", "vm clone free new --project blue":
+        assert warns(line), line
+    for line in "project assign red free", "project assign blue web free", "nic add web back", "nic add free back":
+        assert not warns(line), line
+
+
+@pytest.mark.hosts(1)
 def test_a_nic_whose_address_changes(site):
     site.run("network add back --private --subnet 10.0.7.0/29 --gateway 10.0.7.1 --range 10.0.7.2-10.0.7.3",
              f"vm create seeded {TINY} --stopped --net back --ssh-key '{KEY}'")
