@@ -89,8 +89,10 @@ enum hv_rc upgrade_offer_finish(struct cli *cli)
 	    cli_ask(cli, &request, HV__CONTROL_RESPONSE__BODY_UPGRADE, &response) != HV_OK ||
 	    response->stale || !response->upgrade->ends_in_ms)
 		return HV_OK;
+	out_printf(&cli->out, PLAIN, "\nThe cluster has level %u: %s.\n", response->upgrade->level,
+		   response->upgrade->text);
 	if (!confirm_offer(cli,
-			   "\nFinish the upgrade now? No host can go back to the former release "
+			   "Finish the upgrade now? No host can go back to the former release "
 			   "afterwards. Enter leaves it for later.\n",
 			   "finish"))
 		return HV_OK;

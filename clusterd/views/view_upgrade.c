@@ -3,6 +3,7 @@
 #include "clusterd/views/view_items.h"
 
 #include "base/plural.h"
+#include "clusterd/firewall/prepare.h"
 #include "quorum/view.h"
 #include "resource/state/level.h"
 
@@ -103,6 +104,16 @@ static Hv__UpgradeHost *host(const struct view *v, const struct node *n)
 	return h;
 }
 
+/* Status has the firewall's warning in a line of its own. */
+static char *text_with_losses(const struct view *v)
+{
+	_cleanup_free_ char *text = view_upgrade_text(v);
+	_cleanup_free_ char *closing =
+	    trial_left_ms(v) ? firewall_upgrade_warning(v->c, v->kept) : NULL;
+
+	return closing ? hv_xasprintf("%s; %s", text, closing) : steal_ptr(text);
+}
+
 enum hv_rc view_upgrade(const struct view *v, const Hv__UpgradeRequest *req, Hv__ControlResponse *r)
 {
 	struct view_budget budget = {.left = VIEW_BYTES};
@@ -114,7 +125,7 @@ enum hv_rc view_upgrade(const struct view *v, const Hv__UpgradeRequest *req, Hv_
 	r->upgrade = u;
 	u->level = cluster_feature(v->c);
 	u->ends_in_ms = trial_left_ms(v);
-	u->text = view_upgrade_text(v);
+	u->text = text_with_losses(v);
 	if (!u->text)
 		u->text = hv_xstrdup(
 		    "all hosts run releases of the cluster's level: there is nothing to do");

@@ -6,6 +6,8 @@
 #include "clusterd/grants/granted.h"
 #include "hypervisor/firewall/record.h"
 #include "proto/firewall_judge.h"
+#include "resource/state/cluster_priv.h"
+#include "resource/state/level.h"
 #include "tests/unit/firewall_world.h"
 
 #define THEIRS "their-db"
@@ -15,6 +17,7 @@ static Hv__ControlResponse *r;	 /* the latest answer */
 static Hv__FilterRecord *record; /* hypervisord's */
 static Hv__HvFirewall *told;	 /* in it */
 static struct firewall_mirror mirror;
+static bool with_cache;
 
 static void begin(void)
 {
@@ -50,6 +53,8 @@ static enum hv_rc call_view(const struct view *v, const Hv__ControlRequest *req)
 		return view_firewall_explain(v, req->firewall_explain, r);
 	case HV__CONTROL_REQUEST__BODY_FIREWALL_TRY:
 		return view_firewall_try(v, req->firewall_try, r);
+	case HV__CONTROL_REQUEST__BODY_UPGRADE:
+		return view_upgrade(v, req->upgrade, r);
 	case HV__CONTROL_REQUEST__BODY_VM_SHOW:
 		return view_vm_show(v, req->vm_show, r);
 	default:
@@ -70,6 +75,7 @@ static enum hv_rc ask(unsigned body_case, void *body)
 	message_freep(&r);
 	r = MESSAGE_NEW(control_response);
 	v.current = true;
+	v.kept = with_cache ? kept_cache_main() : NULL;
 	v.role = by_ann ? NO_ROLE : ADMIN;
 	if (by_ann) {
 		v.token = cluster_access_token(w->c, "ann");
@@ -487,4 +493,20 @@ Test(message, a_project_that_makes_it_too_large_closes_only_its_own_vms)
 
 	cr_expect(filter_of("app1")->closed);
 	cr_expect(!filter_of(THEIRS)->closed && firewall_peer(told->policy, "tag:db"));
+}
+
+/* `roll` shows this text before it offers to finish, which cannot be undone. */
+Test(views, an_upgrade_on_trial_names_the_rules_that_it_will_end)
+{
+	Hv__UpgradeRequest req = HV__UPGRADE_REQUEST__INIT;
+
+	must(put("app1", "guard", "on,-router"));
+	must(firewall("add db tag=db allow=ssh,from=tag:app"));
+	w->c->feature = gate_level(GATE_PEER_PLACES) - 1;
+	w->c->trial_us = UINT32_MAX;
+	with_cache = true;
+
+	must(ask(HV__CONTROL_REQUEST__BODY_UPGRADE, &req));
+
+	cr_expect(strstr(r->upgrade->text, "from=tag:app of group db"), "%s", r->upgrade->text);
 }
