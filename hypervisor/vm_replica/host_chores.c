@@ -17,6 +17,7 @@
 #include "storage/progress.h"
 
 #include <dirent.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <unistd.h>
 
@@ -69,17 +70,47 @@ static void need_sound_copy(const Hv__ReplicaDuty *duty, const struct host_files
 	}
 }
 
-/* A file that is in the way is kept among the old disks. */
+/* Each host has the storage for itself, so a guest outside the cluster may have the VM's paths. */
+static void need_no_user(const struct host_file *f)
+{
+	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+	_cleanup_close_ int fd = -1;
+	struct stat st;
+
+	if (!file_exists(f->copy) || !firmware_is_plain(f->own, &st))
+		return;
+	fd = file_open(f->own);
+	if (fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK)
+		fail(HV_BUSY, "%s is in the way, and in use: stop its guest, and move it away",
+		     f->own);
+}
+
+/* Outside a VM's folder the file may be anybody's, so it must not go with the old disks. */
+static void clear_way(const Hv__ReplicaDuty *duty, const struct host_file *f)
+{
+	_cleanup_free_ char *folder = path_folder(f->own);
+	bool is_vms = storage_is_vm_folder(folder);
+	_cleanup_free_ char *aside =
+	    is_vms ? hv_xasprintf("%s.found", f->old)
+		   : hv_xasprintf("%s.found-%llu", f->own, (unsigned long long)duty->term);
+	size_t len = strlen(kept_because);
+
+	if (file_exists(f->copy))
+		host_move(f->own, aside, duty->uuid);
+	if (!is_vms && file_exists(aside))
+		snprintf(kept_because + len, sizeof(kept_because) - len, "%s%s",
+			 len ? ", " : "what was in the way of the VM's files is now ", aside);
+}
+
 static void install(const Hv__ReplicaDuty *duty, const struct host_files *files)
 {
 	_cleanup_doc_ xmlDocPtr doc = xml_read(duty->xml);
 	bool has_disk = false, had_bases = host_forget_bases(doc, files);
 
+	HOST_FILES_EACH (f, files)
+		need_no_user(f);
 	HOST_FILES_EACH (f, files) {
-		_cleanup_free_ char *aside = hv_xasprintf("%s.found", f->old);
-
-		if (file_exists(f->copy))
-			host_move(f->own, aside, duty->uuid);
+		clear_way(duty, f);
 		host_move(f->copy, f->own, duty->uuid);
 		has_disk |= f->is_disk && file_exists(f->own);
 	}
