@@ -684,7 +684,7 @@ const struct option_row option_rows[N_OPTIONS] = {
 	[OPT_ABANDON] = {"abandon", 0, FLAG, FIELD(abandon), 0, 0, NULL,
 		"also while its disks fill from a backup; their files stay, and are of no use"},
 	[OPT_DELETE_SNAPSHOTS] = {"delete-snapshots", 0, FLAG, FIELD(delete_snapshots), 0, 0, NULL,
-		"with --replace: delete the VM's snapshots with its present disks"},
+		"delete the VM's snapshots with the disks that are replaced"},
 	[OPT_REPLACED_DISKS] = {"disk", 0, LIST, FIELD(disks), 0, 0, "DISK",
 		"with --replace: only this disk, such as vdb; may be repeated"},
 	[OPT_PLACES] = {"place", 0, LIST, FIELD(places), 0, 0, "DISK=STORAGE|FOLDER",

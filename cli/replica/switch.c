@@ -27,6 +27,9 @@ enum hv_rc replica_check_switch(struct cli *cli)
 	if (rc == HV_OK && o->target && !o->point)
 		return cli_fail(cli, HV_USAGE, hint,
 				OPT("--target") " says where to look for " OPT("--point"));
+	if (rc == HV_OK && o->delete_snapshots && !o->point)
+		return cli_fail(cli, HV_USAGE, hint,
+				OPT("--delete-snapshots") " needs " OPT("--point"));
 	if (rc == HV_OK && o->point)
 		rc = lookup_check_id(cli, o->point);
 	for (size_t i = 0; rc == HV_OK && i < cli->n_args; i++)
@@ -144,8 +147,9 @@ static void tell_if_taken_over(struct cli *cli, const char *site)
 		    cli, NOTICE_PARTLY_DONE,
 		    "VM %s is taken over. If " QUOTED_CMD(
 			"hvcluster vm show %s") " has no restore in progress, repeat it: hvcluster "
-						"vm restore %s %s --replace --start --off %s",
-		    cli->args[0], cli->args[0], cli->args[0], cli->args[1], site);
+						"vm restore %s %s --replace --start --off %s%s",
+		    cli->args[0], cli->args[0], cli->args[0], cli->args[1], site,
+		    cli->options.delete_snapshots ? " --delete-snapshots" : "");
 }
 
 /* A person is asked again, because only the restore's plan knows which files it deletes. */

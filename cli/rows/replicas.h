@@ -81,11 +81,12 @@ COMMAND("replica", "handover", "[VM...]", "planned failover: move VMs to the oth
 DESTROYS("replica", "failover", "[VM...]", "unplanned failover: start VMs on their replicas, when their site or host is lost",
 	"Says first how old each replica is, also with --dry-run. Nothing can fence a site: if the other one is only\n"
 	"cut off, the VMs run at both until the sites talk again. A script needs --yes.\n"
-	"--point takes one VM, deletes its newest replica, and waits unless --no-wait is given.\n"
+	"--point takes one VM, deletes its newest replica, and waits unless --no-wait is given. If the VM has\n"
+	"snapshots at this site, --point needs --delete-snapshots.\n"
 	"With --json a dry run prints the list warnings.\n\n"
 	"  hvcluster replica failover --site hamburg --wait\n"
 	"  hvcluster replica failover db1 --point 3fa81c07",
-	0, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, OPT_SITE, OPT_STAY_STOPPED, OPT_OLDER_POINT, OPT_TARGET, OPT_DOUBT_FORCE, OPT_YES, OPT_DRY_RUN, OPT_SWITCH_TAGS),
+	0, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, OPT_SITE, OPT_STAY_STOPPED, OPT_OLDER_POINT, OPT_DELETE_SNAPSHOTS, OPT_TARGET, OPT_DOUBT_FORCE, OPT_YES, OPT_DRY_RUN, OPT_SWITCH_TAGS),
 	SENDS_COMMAND(REPLICA_SWITCH), cmd_replica_failover, loss_of_failover, ANSWER(json_failover))
 DESTROYS("replica", "discard", "[VM...]", "after an unplanned failover: give up this site's disks, and replicate again",
 	"Run it at the site whose data is NOT to be kept, usually the one that was lost. Its disks become the replica, and\n"

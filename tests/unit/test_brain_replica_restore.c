@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `replica failover --point`: a restore in place that begins with the failover. BEFORE / EVENT / AFTER. */
 #include "resource/controller/replica/replica.h"
+#include "resource/state/cluster_priv.h"
 #include "tests/unit/replica_world.h"
 
 #define WEB1 vm(west, "web1")
 #define NEW_XML "<domain>new</domain>"
+#define SNAPSHOT_IMAGE "/srv/vms/old.qcow2"
 #define assert_at(name) cr_assert_str_eq(WEB1->task->step, name)
 
 static hv_op_id id;
+static bool deletes_snapshots;
 
 TestSuite(replica_restore, .fini = free_sites);
 
@@ -23,6 +26,9 @@ static void ask(struct world *site, bool start)
 	source.uuid = (char *)uuid_of("web1");
 	source.point = "0123abcd";
 	r.xml = NEW_XML;
+	r.deletes_snapshots = deletes_snapshots;
+	r.snapshot_images = (char *[]){SNAPSHOT_IMAGE};
+	r.n_snapshot_images = vm(site, "web1")->snapshots.n_items;
 	files.backup = &source;
 	files.replacement = &r;
 	files.start = start;
@@ -102,6 +108,33 @@ static void lose(hv_node_id host)
 {
 	view(west, host == 1 ? "23" : host == 2 ? "13" : "12", "", false);
 	fence_result(west, host, HV_OK);
+}
+
+static void give_snapshot(struct vm *web1)
+{
+	struct vm_snapshot *s = snapshot_add(&web1->snapshots, "old");
+	uint32_t image = snapshot_file_add(&web1->snapshots, SNAPSHOT_IMAGE, "qcow2", 0)->id;
+
+	s->disks = hv_xmemdup(&(struct snapshot_disk){hv_xstrdup("vda"), image}, sizeof(*s->disks));
+	s->n_disks = 1;
+	s->definition = snapshot_file_add(&web1->snapshots, "/srv/vms/old.xml", NULL, 0)->id;
+	s->definition_hash = hv_xstrdup("00");
+	s->vm_name = hv_xstrdup("web1");
+	vm_touch(west->c, web1);
+	digest_update(west->c);
+}
+
+/* The host would object only after the failover, which has stopped the VM at the other site. */
+Test(replica_restore, snapshots_are_an_obstacle_before_the_failover)
+{
+	with_point();
+	give_snapshot((struct vm *)WEB1);
+	ask(west, true);
+	assert_refused(HV_REFUSED, "has snapshots");
+	assert_role(west, "web1", COPY);
+	deletes_snapshots = true;
+	ask(west, true);
+	assert_ok();
 }
 
 Test(replica_restore, it_needs_level_18)

@@ -374,6 +374,18 @@ Test(cli_replica, an_older_point_is_found_before_the_vm_is_taken_over)
 	must_have(says("replica failover web1 --yes --point 1a --no-wait", HV_OK)->out, "op show");
 }
 
+Test(cli_replica, an_older_point_may_take_the_snapshots_along)
+{
+	_cleanup_message_ Hv__VmFiles *files = NULL;
+
+	add_replica("web1", "copy", 5000);
+	types("backups target add nas /srv/backup", HV_OK);
+	refuses("replica failover web1 --yes --delete-snapshots", HV_USAGE, "needs --point");
+	says("replica failover web1 --yes --point 1a --delete-snapshots", HV_OK);
+	files = message_unpack(&hv__vm_files__descriptor, sent[0]->replica_restore->replace->data);
+	cr_assert(files->replacement->deletes_snapshots);
+}
+
 Test(cli_replica, discard_names_the_data_that_goes)
 {
 	add_replica("db1", "copy", 5000);

@@ -126,6 +126,12 @@ static struct answer admit(const struct cluster *c, const struct vm *vm, const H
 	if (vm->is_template && (files->start || files->instant))
 		return answer_no(HV_REFUSED, SAME_WITHOUT("--start") " and " OPT("--instant"),
 				 "VM " SUBJECT " is a template, so it cannot be started", vm->name);
+	/* Its host would object only after the failover, which stops the VM at the other site. */
+	if (vm_is_replica_copy(vm) && vm->snapshots.n_items &&
+	    !files->replacement->deletes_snapshots && gate_open(c, GATE_CONSEQUENCES))
+		return answer_no(HV_REFUSED, ADD_OPT("--delete-snapshots"),
+				 "VM " SUBJECT " has snapshots here, which need its present disks",
+				 vm->name);
 	/* For a VM that does not run, the first step looks whether their files are still there. */
 	if (vm->node && vm->snapshots.n_items && !files->replacement->deletes_snapshots)
 		return answer_no(
