@@ -22,9 +22,13 @@ static enum hv_rc folder_beside_copy(struct cli *cli, char **ret)
 
 	for (size_t i = 0; rc == HV_OK && !*ret && i < r->disk_list->n_disks; i++) {
 		Hv__DiskInfo *d = r->disk_list->disks[i];
+		char *folder;
 
-		if (d->own_file && *d->source == '/')
-			*ret = hv_xstrdup(dirname(dirname(d->source)));
+		if (!d->own_file || *d->source != '/')
+			continue;
+		/* At the VM's first site its disk may lie right in the storage. */
+		folder = dirname(d->source);
+		*ret = hv_xstrdup(storage_is_vm_folder(folder) ? dirname(folder) : folder);
 	}
 	return rc;
 }

@@ -123,7 +123,7 @@ static void *list_of(const char *vm)
 }
 
 /* The folder above the VM's has to exist. */
-static const char *disk_source = "/usr/web1/vda.qcow2";
+static const char *disk_source = "/usr/web1.hvm/vda.qcow2";
 
 static void *disks_of_copy(void)
 {
@@ -359,7 +359,7 @@ Test(cli_replica, an_older_point_is_found_before_the_vm_is_taken_over)
 	add_replica("web1", "copy", 5000);
 	types("backups target add nas /srv/backup", HV_OK);
 	refuses("replica failover web1 --yes --point 2b", HV_NOT_FOUND, "no restore point '2b'");
-	refuses("replica failover web1 --point 1a", HV_USAGE, "vda: /usr/web1/vda.qcow2");
+	refuses("replica failover web1 --point 1a", HV_USAGE, "vda: /usr/web1.hvm/vda.qcow2");
 	must_have(says("replica failover web1 --point 1a --dry-run", HV_OK)->out,
 		  "Nothing was changed");
 	cr_assert(tried_body == HV__COMMAND__BODY_REPLICA_RESTORE && !n_sent);
@@ -436,6 +436,15 @@ Test(cli_replica, a_test_is_an_isolated_clone_beside_the_copy)
 	cr_assert_str_eq(sent[0]->vm_stop->name, "web1-test");
 	cr_assert_str_eq(sent[1]->vm_task->name, "web1-test");
 	cr_assert_str_eq(sent[1]->vm_task->kind, "delete");
+}
+
+/* After a handover the replica has the files that the VM was added with. */
+Test(cli_replica, a_test_stays_in_the_storage_of_a_copy_without_a_folder)
+{
+	add_replica("web1", "copy", 5000);
+	disk_source = "/usr/share/web1.qcow2";
+	says("replica test web1", HV_OK);
+	cr_assert_str_eq(planned->parent_folder, "/usr/share");
 }
 
 Test(cli_replica, the_end_of_a_test_deletes_only_what_the_test_has_made)
