@@ -4,6 +4,7 @@
 #include "resource/placement/copy_takeover.h"
 #include "resource/placement/fitness.h"
 #include "resource/placement/placement.h"
+#include "resource/placement/rule.h"
 #include "resource/state/level.h"
 #include "resource/state/vm_memory.h"
 
@@ -102,14 +103,19 @@ static const char *obstacle_on(const struct vm *vm, const struct node *n)
 	return verdict && *verdict ? verdict : NULL;
 }
 
-/* Returns the place of the first host with room in `free_mib`, or n_nodes. */
+static bool fits(const struct cluster *c, const struct vm *vm, const uint64_t *free_mib, size_t i)
+{
+	return free_mib[i] >= vm_guaranteed_mib(vm) && !obstacle_on(vm, c->nodes[i]) &&
+	       backup_host_has_disks(c, vm, c->nodes[i]);
+}
+
+/* Returns the place of the first allowed host with room in `free_mib`, or n_nodes. */
 static size_t first_fit(const struct cluster *c, const struct vm *vm, const uint64_t *free_mib)
 {
 	size_t i = 0;
 
 	while (i < c->n_nodes &&
-	       (free_mib[i] < vm_guaranteed_mib(vm) || obstacle_on(vm, c->nodes[i]) ||
-		!backup_host_has_disks(c, vm, c->nodes[i])))
+	       (!fits(c, vm, free_mib, i) || rule_forbids(c, vm, c->nodes[i]->id)))
 		i++;
 	return i;
 }
@@ -127,6 +133,9 @@ const char *replica_start_obstacle(const struct cluster *c, const struct vm *vm)
 	free_memory(c, free_mib);
 	if (first_fit(c, vm, free_mib) < c->n_nodes)
 		return NULL;
+	for (size_t i = 0; i < c->n_nodes; i++)
+		if (fits(c, vm, free_mib, i))
+			return "a rule forbids each host that has room for it";
 	for (size_t i = 0; i < c->n_nodes; i++)
 		if (takes_copies(c->nodes[i]) && obstacle_on(vm, c->nodes[i]))
 			return obstacle_on(vm, c->nodes[i]);

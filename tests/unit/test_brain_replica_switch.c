@@ -183,6 +183,55 @@ Test(replica_switch, a_handover_is_refused_if_the_vm_needs_a_stopped_one_there)
 	assert_refused(HV_NO_CAPACITY, "needs VM other");
 }
 
+static void hand_over_both(void)
+{
+	Hv__ReplicaSwitch both = HV__REPLICA_SWITCH__INIT;
+
+	both.how = HOW(PLANNED);
+	both.site = "west";
+	AT(east);
+	SEND(REPLICA_SWITCH, replica_switch, both);
+}
+
+Test(replica_switch, a_handover_is_refused_if_the_vm_needs_one_that_stays)
+{
+	replicated("db");
+	rule_add(east, "order", HV__RULE_KIND__RULE_AFTER, "web1 db", "", true);
+	sites_talk();
+	replica_switch(east, HOW(PLANNED), "web1");
+	assert_refused(HV_NO_CAPACITY, "needs VM db");
+	rule_add(east, "order", HV__RULE_KIND__RULE_FOLLOW, "web1 db", "", true);
+	all_succeed(east);
+	sites_talk();
+	replica_switch(east, HOW(PLANNED), "web1");
+	assert_refused(HV_NO_CAPACITY, "needs VM db");
+	hand_over_both();
+	assert_ok();
+}
+
+Test(replica_switch, a_rule_that_does_not_bind_there_holds_no_handover_up)
+{
+	replicated("db");
+	running_vm(east, "local", 1);
+	rule_add(east, "wish", HV__RULE_KIND__RULE_AFTER, "web1 db", "", false);
+	rule_add(east, "here", HV__RULE_KIND__RULE_AFTER, "web1 local", "", true);
+	sites_talk();
+	replica_switch(east, HOW(PLANNED), "web1");
+	assert_ok();
+}
+
+Test(replica_switch, a_handover_is_refused_if_a_rule_there_leaves_no_host)
+{
+	for (hv_node_id id = 1; id <= 3; id++)
+		running_vm(west, (char[]){'v', (char)('0' + id), 0}, id);
+	rule_add(west, "home", HV__RULE_KIND__RULE_NODES, "web1", "host2", true);
+	rule_add(west, "spread", HV__RULE_KIND__RULE_APART, "web1 v2", "", true);
+	sites_talk();
+	replica_switch(east, HOW(PLANNED), "web1");
+	assert_refused(HV_NO_CAPACITY, "a rule");
+	cr_assert_eq(cluster_peer_site(east->c, "west")->without_room, 1);
+}
+
 Test(replica_switch, a_handover_can_be_cancelled_until_the_vm_is_given_away)
 {
 	hv_op_id id = replica_switch(east, HOW(PLANNED), "web1");

@@ -228,6 +228,37 @@ static struct answer check_room(const struct cluster *c, const struct set *vms)
 	return answer_ok(0);
 }
 
+static const struct vm *needed_by(const struct vm *vm, const struct rule *r)
+{
+	bool binds = r->kind == HV__RULE_KIND__RULE_FOLLOW ||
+		     (r->kind == HV__RULE_KIND__RULE_AFTER && r->mandatory);
+
+	return binds && r->members[0] == vm ? r->members[1] : NULL;
+}
+
+/* Rules among replicated VMs hold at the other site too, which cannot know who goes along. */
+static struct answer check_needed(const struct cluster *c, const struct set *vms)
+{
+	for (size_t i = 0; i < vms->count && gate_open(c, GATE_CONSEQUENCES); i++) {
+		const struct vm *vm = vms->items[i];
+		const struct peer_site *s = cluster_peer_site_by_ca(c, vm->replica->ca);
+
+		for (size_t k = 0; k < vm->n_rules && vm->intent == INTENT_STARTED; k++) {
+			const struct vm *needed = needed_by(vm, vm->rules[k]);
+			const struct vm_replica *r = needed ? vm_replica_at(needed, s) : NULL;
+
+			if (r && r->role == ROLE(SOURCE) && !set_find(vms, needed))
+				return answer_no(
+				    HV_NO_CAPACITY, "name both VMs, or " GIVE_OPT("--stopped"),
+				    "VM " SUBJECT
+				    " could not start at site %s: by rule %s it needs "
+				    "VM %s, which stays here",
+				    vm->name, s->name, vm->rules[k]->name, needed->name);
+		}
+	}
+	return answer_ok(0);
+}
+
 static void begin(struct cluster *c, struct vm *vm, const Hv__ReplicaSwitch *cmd, const char *cause)
 {
 	struct vm_replica *r = vm->replica;
@@ -274,6 +305,8 @@ struct answer admin_replica_switch(struct cluster *c, const char *actor,
 	if (first && first->copy)
 		return admin_copy_switch(c, cmd, cause);
 	a = choose(c, cmd, &vms);
+	if (a.rc == HV_OK && cmd->how == HOW(PLANNED) && !cmd->stay_stopped)
+		a = check_needed(c, &vms);
 	if (a.rc == HV_OK && cmd->how == HOW(PLANNED) && !cmd->stay_stopped)
 		a = check_room(c, &vms);
 	if (a.rc != HV_OK)
