@@ -376,6 +376,25 @@ Test(replica, a_new_name_follows, .init = with_web1)
 	assert_role(west, "shop", COPY);
 }
 
+Test(replica, a_leftover_replica_gives_its_name_up, .init = with_web1)
+{
+	_cleanup_free_ char *former = hv_xasprintf("web1-%.8s", uuid_of("web1"));
+	_cleanup_message_ Hv__SiteWord *word = NULL;
+
+	replicated("web2");
+	AT(east);
+	replica_remove("web1");
+	SAYS(east, "web1", .released = true);
+	sites_talk();
+	word = site_word(east->c, "west", "");
+	for (size_t i = 0; i < word->n_vms; i++)
+		if (strcmp(word->vms[i]->name, "web2") == 0)
+			message_set(&word->vms[i]->name, "web1");
+	propose_news(west, site_news(west->c, "east", west->index, word, NULL));
+	cr_assert_str_eq(vm(west, "web1")->uuid, vm(east, "web2")->uuid);
+	cr_assert_str_eq(vm(west, former)->uuid, vm(east, "web1")->uuid);
+}
+
 Test(replica_name, the_definition_has_the_new_one_before_the_next_sync)
 {
 	static const char given[] = "<domain type='kvm'><name>web1</name><memory>65536</memory>"

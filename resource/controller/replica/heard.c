@@ -190,8 +190,8 @@ static bool yields_name(const struct cluster *c, const struct vm *holder, const 
 {
 	const struct vm_replica *r = holder->replica;
 
-	return gate_open(c, GATE_NAMES_FOLLOW) && r && r->role == ROLE(COPY) && !r->absent &&
-	       !r->removed && r->ca && strcmp(r->ca, vm->replica->ca) == 0 && !holder->node;
+	return gate_open(c, GATE_NAMES_FOLLOW) && r && r->role == ROLE(COPY) && r->ca &&
+	       strcmp(r->ca, vm->replica->ca) == 0 && !holder->node;
 }
 
 /* The holder has the former name until its own word is heard again. No two VMs share one meanwhile. */
@@ -206,6 +206,20 @@ static void exchange_names(struct cluster *c, struct vm *vm, struct vm *holder)
 	holder->replica->heard = 0;
 }
 
+/* No word renames a replica whose replication has ended, so it gets a name for good. */
+static bool rename_leftover(struct cluster *c, struct vm *holder)
+{
+	_cleanup_free_ char *name =
+	    hv_xasprintf("%.*s-%.8s", HV_NAME_MAX - 9, holder->name, holder->uuid);
+
+	if (holder->task || holder->replica->op || vm_find_name(c, name))
+		return false;
+	journal(c, SEV_NOTICE, "vm", name, holder->name, "renamed",
+		"its replication has ended, and another VM of that site has the name now");
+	vm_set_name(c, holder, name);
+	return true;
+}
+
 /* A name that a VM of this site has stays as it is. The keeper writes the name into the definition. */
 static void follow_name(struct cluster *c, struct vm *vm, const char *name)
 {
@@ -213,6 +227,11 @@ static void follow_name(struct cluster *c, struct vm *vm, const char *name)
 
 	if (vm->node || holder == vm || (holder && !yields_name(c, holder, vm)))
 		return;
+	if (holder && (holder->replica->absent || holder->replica->removed)) {
+		if (!rename_leftover(c, holder))
+			return;
+		holder = NULL;
+	}
 	journal(c, SEV_NOTICE, "vm", name, vm->name, "renamed", "as at the other site");
 	if (holder)
 		exchange_names(c, vm, holder);
