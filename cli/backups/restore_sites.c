@@ -2,6 +2,7 @@
 #include "cli/backups/restore_sites.h"
 
 #include "base/clock.h"
+#include "cli/output/notice.h"
 #include "proto/message.h"
 #include "setup/site/ask.h"
 
@@ -92,6 +93,17 @@ static void judge(const struct cli *cli, const Hv__SiteInfo *site, struct asked_
 	}
 }
 
+static enum presence ask_if_connected(const Hv__SiteInfo *site, const char *uuid)
+{
+	struct asked_site asked = {0};
+	enum presence presence =
+	    strcmp(site->state, "connected") == 0 ? ask(site, &asked, uuid) : CANNOT_TELL;
+
+	join_wire_close(asked.wire);
+	free(asked.failure);
+	return presence;
+}
+
 void restore_sites_list_free(struct cli *cli, const char *uuid, struct name_list *ret)
 {
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
@@ -100,15 +112,47 @@ void restore_sites_list_free(struct cli *cli, const char *uuid, struct name_list
 	if (cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_SITE_LIST, &query.base, &r) !=
 	    HV_OK)
 		return;
+	for (size_t i = 0; i < r->site_list->n_sites; i++)
+		if (ask_if_connected(r->site_list->sites[i], uuid) == IS_FREE)
+			name_list_add(ret, r->site_list->sites[i]->name);
+}
+
+/* While a replication goes on, the roles decide where the VM runs. */
+static bool may_run_elsewhere(const Hv__VmInfo *vm)
+{
+	return vm && !*vm->node &&
+	       (!*vm->replica_role ||
+		(strcmp(vm->replica_role, "source") == 0 &&
+		 (strcmp(vm->replica, "refused") == 0 || strcmp(vm->replica, "ended") == 0)));
+}
+
+/* Only sites that are connected are asked, so that a lost one delays no start. */
+enum hv_rc restore_sites_check_start(struct cli *cli, const char *name)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL, *shown = NULL;
+	Hv__SiteListRequest query = HV__SITE_LIST_REQUEST__INIT;
+	Hv__VmShowRequest show = HV__VM_SHOW_REQUEST__INIT;
+
+	show.name = (char *)name;
+	if (cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_SITE_LIST, &query.base, &r) !=
+		HV_OK ||
+	    !r->site_list->n_sites ||
+	    cli_ask_list_quietly(cli, HV__CONTROL_REQUEST__BODY_VM_SHOW, &show.base, &shown) !=
+		HV_OK ||
+	    !may_run_elsewhere(shown->vm_show->vm))
+		return HV_OK;
 	for (size_t i = 0; i < r->site_list->n_sites; i++) {
 		const Hv__SiteInfo *site = r->site_list->sites[i];
-		struct asked_site asked = {0};
 
-		if (strcmp(site->state, "connected") == 0 && ask(site, &asked, uuid) == IS_FREE)
-			name_list_add(ret, site->name);
-		join_wire_close(asked.wire);
-		free(asked.failure);
+		if (ask_if_connected(site, shown->vm_show->vm->uuid) != RUNS)
+			continue;
+		if (!cli->options.force)
+			return cli_fail(cli, HV_REFUSED, "stop it there, or " GIVE_OPT("--force"),
+					"site %s runs VM %s, so it would run at both sites",
+					site->name, name);
+		cli_notice(cli, NOTICE_RUNS_TWICE, "site %s runs VM %s too", site->name, name);
 	}
+	return HV_OK;
 }
 
 enum hv_rc restore_sites_ask(struct cli *cli, struct restore_sites *s, struct site_doubt *vm)

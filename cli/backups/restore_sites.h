@@ -26,6 +26,8 @@ struct site_doubt {
 enum hv_rc restore_sites_ask(struct cli *cli, struct restore_sites *s, struct site_doubt *vm);
 /* The connected sites that have the VM at most as a replica, which a new replication may go on with. */
 void restore_sites_list_free(struct cli *cli, const char *uuid, struct name_list *ret);
+/* Refuses, or with --force warns, if another site runs a VM that is about to start. */
+enum hv_rc restore_sites_check_start(struct cli *cli, const char *name);
 
 /* Is this cluster or site among the names of --off? */
 bool restore_is_said_off(const struct cli *cli, const char *name);

@@ -90,7 +90,8 @@ COMMAND("vm", "start", "VM [HOST]", "start a VM, and keep it running",
 	"All commands for several VMs go in the order of rules and priorities. A refusal does not stop the others,\n"
 	"and the exit status is that of the first failure. A name that no VM has changes nothing.\n\n"
 	"--force takes your word that no silent host runs the VM, or that the file on HOST is a current copy of its\n"
-	"local disk. If the VM has a replica, its own host must be off, and the replica is paused.",
+	"local disk. If the VM has a replica, its own host must be off, and the replica is paused. It also starts a VM that\n"
+	"a paired site runs.",
 	1, 2, OPTIONS(ACTS, OPT_ON, OPT_START_FORCE, OPT_IGNORE_IMAGES, MANY_VMS), SENDS_COMMAND(VM_START), cmd_vm_start,
 	MANY("started", "! running paused migrating template copy superseded ", 1),
 	.variant = {OPT_START_FORCE, {SENDS_COMMAND(VM_START), .force = true}}, .gentle = true, ANSWER(json_accepted), .by_grant = true)

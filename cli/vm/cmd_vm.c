@@ -2,6 +2,7 @@
 /* Commands that change VMs; cmd_vm_show.c shows them. */
 #include "cli/cli.h"
 #include "cli/apply/origin.h"
+#include "cli/backups/restore_sites.h"
 #include "cli/file.h"
 #include "cli/parse/path_word.h"
 #include "cli/access/projects.h"
@@ -77,6 +78,8 @@ enum hv_rc cmd_vm_start(struct cli *cli)
 
 	if (rc == HV_OK)
 		rc = write_check_start(cli, cli->args[0], NULL);
+	if (rc == HV_OK)
+		rc = restore_sites_check_start(cli, cli->args[0]);
 	if (rc != HV_OK)
 		return rc;
 	start.name = (char *)cli->args[0];

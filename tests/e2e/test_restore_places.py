@@ -293,6 +293,11 @@ def test_a_vm_that_the_other_site_runs_is_left_stopped(sites):
     assert not starts and "site west runs VM db" in said
     [vm] = east.json("backups", "restore", "db", "--replace", "--start", "--yes")["vms"]
     assert (vm["result"], vm["runs"]) == ("restored", False) and "site west runs VM db" in " ".join(vm["warnings"])
+    for options in ["--dry-run"], ["--wait"]:
+        done = east.run("vm", "start", "db", *options, check=False)
+        assert done.returncode and "it would run at both sites" in done.stderr and "db" not in east.lab.guests()
+    assert "runs VM db too" in east.run("vm", "start", "db", "--force", "--wait").stderr
+    east.run("vm", "stop", "db", "--force", "--wait")
 
     sites.cut()
     starts, said = restore("--replace", "--start")

@@ -129,10 +129,21 @@ Test(cli_wait, an_interrupt_leaves_a_document_that_names_the_operation)
 	json_decref(s);
 }
 
+/* A start first asks for the paired sites. */
+static bool refuses_sites(const Hv__ControlRequest *request, Hv__ControlResponse *ret)
+{
+	if (request->body_case != HV__CONTROL_REQUEST__BODY_SITE_LIST)
+		return false;
+	ret->rc = HV_REFUSED;
+	return true;
+}
+
 static enum server_act fails(const Hv__ControlRequest *request, unsigned n,
 			     Hv__ControlResponse *ret)
 {
-	return n == 1 ? accept_op(ret, 4096)
+	if (refuses_sites(request, ret))
+		return SERVER_ANSWER;
+	return n == 2 ? accept_op(ret, 4096)
 		      : give_op(ret, 0, 0, HV_NO_CAPACITY,
 				"no host can hold it: it needs 4 TiB of memory");
 }
@@ -177,7 +188,7 @@ Test(cli_wait, wait_goes_on_when_clusterd_comes_back)
 static enum server_act dies_at_once(const Hv__ControlRequest *request, unsigned n,
 				    Hv__ControlResponse *ret)
 {
-	return SERVER_DIE;
+	return refuses_sites(request, ret) ? SERVER_ANSWER : SERVER_DIE;
 }
 
 Test(cli_wait, a_command_whose_answer_was_lost_may_have_been_accepted)
@@ -187,7 +198,7 @@ Test(cli_wait, a_command_whose_answer_was_lost_may_have_been_accepted)
 	must_have(
 	    r->err,
 	    "the request may or may not have been accepted\n  try: hvcluster vm explain web1\n");
-	cr_assert_eq(r->requests, 1, "a command is not sent twice");
+	cr_assert_eq(r->requests, 2, "a command is not sent twice");
 	r = runs(dies_at_once, "hvcluster status", 5);
 	must_have(r->err, "clusterd ended before it answered\n  try: the same command again\n");
 }
