@@ -88,7 +88,7 @@ enum { REQ_COUNT = VM_REQUEST_LIST(X) };
 #define OP_F_VACANT 0x20000    /* FENCE: nothing is done, since the victim runs nothing */
 #define OP_F_ENDING 0x100      /* VM_MIGRATE: it has nearly sent its guest (migration_link.h) */
 #define OP_F_SAVE 0x80000      /* VM_REQUEST to migrate: by save and restore */
-#define OP_F_ASKED 0x4000000   /* FENCE, POWER_ON: for an administrator (power_on.h) */
+#define OP_F_ASKED 0x4000000   /* FENCE, POWER_ON (power_on.h), FENCE_TEST: for an administrator */
 #define OP_F_BALANCE 0x8000000 /* VM_REQUEST to migrate: a step of balance */
 #define OP_F_POINT 0x20000000  /* BACKUP: its point is made, whatever a later check finds */
 #define OP_F_CROSS 0x1000000 /* VM_REQUEST: a forced move or start, to any vendor (cpu_vendor.h) */

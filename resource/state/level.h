@@ -234,6 +234,10 @@
 	X(RESTART_MOVES, 20, "rules and other moves heed a VM that moves by a restart")            \
 	X(MOVES_IN_ROUND, 20, "rules are repaired while a VM waits that preemption cannot help")   \
 	X(FOLLOWERS_HOLD, 20, "a drain or 'vm migrate' leaves no running follower behind")         \
+	X(CLAIMS_END, 20, "preemption keeps and clears no room for a VM that cannot use it")       \
+	X(START_AWAITS_ROOM, 20, "a start's request waits for the evictions that it causes")       \
+	X(CRASH_KEEPS_HOST, 20, "a crashed VM that no host takes restarts where it ran")           \
+	X(TEST_EACH_WAY, 20, "after a good 'fence test' the hosts that had failed try again")      \
 	X(TRASH, 19, "the trash")                                                                  \
 	X(WHOLE_UNDO, 20, "'trash restore --swap' and '--start', and the return of a VM's ties")   \
 	X(COMPARE_FOR_BACKUP, 20,                                                                  \

@@ -332,6 +332,22 @@ static void check_test(struct mind *m, uint64_t index, const struct operation *o
 	*t = (struct tester){op->node, set};
 }
 
+/* It goes on from a good test that was asked for, out of turn, and only where the latest one failed. */
+static void check_test_again(struct mind *m, uint64_t index, const struct operation *op)
+{
+	const struct node *n = cluster_node(m->c, op->victim);
+
+	for (size_t i = 0; i < n->n_devices; i++) {
+		const struct fence_device *d = n->devices[i];
+
+		for (size_t k = 0; strcmp(d->name, op->device) == 0 && k < d->n_paths; k++)
+			if (d->paths[k].node == op->node && d->paths[k].rc != HV_OK)
+				return;
+	}
+	sim_fail(m->s, "node %u, entry %llu: node %u tests %s out of turn, and had not failed",
+		 m->h->id, (unsigned long long)index, op->node, op->device);
+}
+
 static void check_begun(struct mind *m, uint64_t index, const Hv__Event *ev)
 {
 	bool asked = ev->body_case == HV__EVENT__BODY_COMMAND &&
@@ -347,6 +363,8 @@ static void check_begun(struct mind *m, uint64_t index, const Hv__Event *ev)
 			check_fence(m, index, op);
 		else if (op->kind == OP_VM_START || op->kind == OP_VM_MIGRATE)
 			check_vm_comes(m, index, op);
+		else if (op->kind == OP_FENCE_TEST && (op->flags & OP_F_ASKED))
+			check_test_again(m, index, op);
 		else if (op->kind == OP_FENCE_TEST && op->node != op->victim)
 			check_test(m, index, op, asked);
 		else if (op->kind == OP_FENCE_TEST && op->victim <= m->s->n)

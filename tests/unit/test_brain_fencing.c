@@ -208,6 +208,46 @@ Test(brain_fencing, a_way_that_fails_is_an_event_and_so_is_its_mending)
 	world_free(w);
 }
 
+static unsigned failed_ways(const struct fence_device *d)
+{
+	unsigned count = 0;
+
+	for (size_t i = 0; i < d->n_paths; i++)
+		count += d->paths[i].rc != HV_OK;
+	return count;
+}
+
+/* No host reaches the device of host4. Then one is asked to test it, and does. */
+static struct world *with_mended_device(struct world *w)
+{
+	for (unsigned i = 0; i < 3; i++) {
+		fence_test(w, "host4", "bmc");
+		result_of(w, running(w, OP_FENCE_TEST, 0), HV_AGENT_FAILED, UNKNOWN, "no route");
+	}
+	cr_assert_eq(failed_ways(node(w, 4)->devices[0]), 3);
+	fence_test(w, "host4", "bmc");
+	result_of(w, running(w, OP_FENCE_TEST, 0), HV_OK, UNKNOWN, "");
+	return w;
+}
+
+Test(brain_fencing, after_a_good_test_the_hosts_that_had_failed_try_again_until_one_fails)
+{
+	struct world *w = with_mended_device(world_new(4));
+
+	all_succeed(w);
+	cr_assert_eq(failed_ways(node(w, 4)->devices[0]), 0);
+	world_free(w);
+
+	w = with_mended_device(world_new(4));
+	result_of(w, running(w, OP_FENCE_TEST, 0), HV_AGENT_FAILED, UNKNOWN, "no route");
+	cr_assert_eq(running_count(w, OP_FENCE_TEST), 0);
+	world_free(w);
+
+	w = with_mended_device(world_of_level(4, 19));
+	cr_assert_eq(running_count(w, OP_FENCE_TEST), 0);
+	world_free(w);
+}
+
 Test(brain_fencing, a_test_gives_way_to_a_fence_and_a_disarmed_cluster_tests_nothing)
 {
 	struct world *w = world_with_web1(3, 3);

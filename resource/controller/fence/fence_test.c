@@ -79,17 +79,27 @@ static bool may_test(const struct cluster *c)
 	return is_armed(c) && !cluster_barrier(c) && !test_runs(c);
 }
 
+static struct operation *begin_on(struct cluster *c, const struct node *n,
+				  const struct fence_device *d, hv_node_id by, uint32_t flags)
+{
+	struct op_spec spec = {.kind = OP_FENCE_TEST,
+			       .node = by,
+			       .victim = n->id,
+			       .device = d->name,
+			       .timeout_s = d->timeout_s,
+			       .flags = flags};
+
+	return op_begin(c, &spec, NULL);
+}
+
 struct operation *fence_test_begin(struct cluster *c, struct node *n, struct fence_device *d)
 {
-	struct op_spec spec = {
-	    .kind = OP_FENCE_TEST, .victim = n->id, .device = d->name, .timeout_s = d->timeout_s};
+	hv_node_id by = tester(c, n, d);
 	struct operation *op;
 
-	spec.node = tester(c, n, d);
-	if (!spec.node && node_is_member(n))
-		spec.node =
-		    n->id; /* alone: asking one's own device for its status is still a test */
-	op = spec.node ? op_begin(c, &spec, NULL) : NULL;
+	if (!by && node_is_member(n))
+		by = n->id; /* alone: asking one's own device for its status is still a test */
+	op = by ? begin_on(c, n, d, by, 0) : NULL;
 	if (!op)
 		return NULL;
 	d->test_us = c->now_us;
@@ -167,6 +177,25 @@ static void remember(struct cluster *c, struct fence_device *d, enum hv_rc rc, c
 	d->test_text = hv_xstrndup(text ? text : "", HV_TEXT_MAX);
 }
 
+/*
+ * Each host's failure stands until that host tries again, which by turns may be in an hour. So a
+ * good test that was asked for goes on to those hosts, the oldest failure first, until one fails.
+ */
+static void test_failed_way(struct cluster *c, const struct node *n, const struct fence_device *d)
+{
+	const struct fence_path *oldest = NULL;
+
+	for (const struct fence_path *p = d->paths; p < d->paths + d->n_paths; p++) {
+		const struct node *by = cluster_node(c, p->node);
+
+		if (p->rc != HV_OK && by && by != n && by->state == NODE_ONLINE &&
+		    (!oldest || p->wall_ms < oldest->wall_ms))
+			oldest = p;
+	}
+	if (oldest && is_armed(c) && !cluster_barrier(c) && is_testable(c, n))
+		begin_on(c, n, d, oldest->node, OP_F_ASKED);
+}
+
 void fence_test_result(struct cluster *c, struct operation *op, const Hv__OpResult *res)
 {
 	struct node *n = node_get(c, op->victim);
@@ -199,4 +228,7 @@ void fence_test_result(struct cluster *c, struct operation *op, const Hv__OpResu
 	path->wall_ms = c->wall_ms;
 	remember(c, d, res->rc, res->text);
 	node_touch(c, n);
+	if (res->rc == HV_OK && op->id != c->test_op && !op->cancel &&
+	    gate_open(c, GATE_TEST_EACH_WAY))
+		test_failed_way(c, n, d);
 }
