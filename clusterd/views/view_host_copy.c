@@ -78,11 +78,27 @@ static hv_node_id absent_host(const struct cluster *c, const struct host_copy *k
 	return node_is_member(cluster_node(c, k->host)) ? 0 : k->host;
 }
 
+/* A host that was removed cannot be brought back. */
+static char *remedy_without_source(const struct view *v, const struct vm *vm)
+{
+	const struct host_copy *k = vm->copy;
+
+	if (cluster_node(v->c, k->former.host))
+		return hv_xasprintf("bring %s back, which has the former replica",
+				    view_node_name(v, k->former.host));
+	if (!copy_has_round(&k->rounds))
+		return hv_xstrdup("restore the VM from a backup");
+	return hv_xasprintf("hvcluster replica failover %s%s", vm->name,
+			    k->rounds.whole ? "" : " --force");
+}
+
 static char *remedy(const struct view *v, const struct vm *vm, bool automatic)
 {
 	const struct host_copy *k = vm->copy;
 	uint32_t least_s = copy_least_loss_s(v->c, k->source, replica_interval_s(&k->rounds));
 
+	if (k->waits && !cluster_node(v->c, k->source))
+		return remedy_without_source(v, vm);
 	if (k->waits && k->former.host && k->former.host != k->source)
 		return hv_xasprintf("bring %s back, or %s, which has the former replica",
 				    view_node_name(v, k->source),

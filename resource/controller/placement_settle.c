@@ -42,6 +42,12 @@ static char *why_not_on_copy(const struct cluster *c, const struct vm *vm)
 	_cleanup_free_ char *why =
 	    copy_is_needed(c, vm) && !vm_takes_copy(vm) ? copy_why_waiting(c, vm) : NULL;
 
+	if (why && !cluster_node(c, vm->copy->source) && gate_open(c, GATE_CODES))
+		return vm->copy->rounds.damage
+			   ? hv_xasprintf("the host with its disks was removed: %s", why)
+			   : hv_xasprintf("the host with its disks was removed, so it waits for "
+					  "'hvcluster replica failover' to its replica on %s: %s",
+					  node_name(c, vm->copy->host), why);
 	if (why && vm->copy->rounds.damage)
 		return hv_xasprintf("it waits for %s: %s", node_name(c, vm->copy->source), why);
 	return why ? hv_xasprintf("it waits for %s, or for 'hvcluster replica failover' to its "

@@ -205,6 +205,21 @@ Test(new_copy, a_removed_host_is_replaced_at_once)
 	cr_assert(vm_copy_host(DB) == 2 && !DB->copy->former.host);
 }
 
+Test(new_copy, no_vm_waits_for_a_host_that_was_removed)
+{
+	replicate("db", 0);
+	lose_host1(1000);
+	cr_assert(strstr(DB->reason.text, "waits for host1"), "%s", DB->reason.text);
+	node_remove(w, "host1");
+	list_spreads(w, 2);
+	tick(w, 1);
+	cr_assert_null(node(w, 1));
+	assert_vm(w, "db", VM_BLOCKED, 0);
+	cr_assert(!strstr(DB->reason.text, NO_NODE_NAME) && !strstr(DB->reason.text, "host1") &&
+		      strstr(DB->reason.text, "hvcluster replica failover"),
+		  "%s", DB->reason.text);
+}
+
 Test(new_copy, an_administrator_moves_a_copy_and_calls_that_off)
 {
 	replicate("db", 600);

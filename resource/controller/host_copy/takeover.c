@@ -99,7 +99,9 @@ static void settle_kept(struct cluster *c, struct vm *vm)
 	vm_touch(c, vm);
 	if (!why)
 		return;
-	if (k->rounds.damage)
+	if (!cluster_node(c, k->source) && gate_open(c, GATE_CODES))
+		cause = hv_xasprintf("%s. The host with the VM's disks was removed", why);
+	else if (k->rounds.damage)
 		cause = hv_xasprintf("%s. The VM waits for %s", why, node_name(c, k->source));
 	else
 		cause =
