@@ -77,6 +77,8 @@ static void block(struct cluster *c, struct vm *vm)
 		vm_reason(c, vm, why);
 	else
 		vm_move(c, vm, VM_BLOCKED, why);
+	if (vm->request && gate_open(c, GATE_START_AWAITS_ROOM))
+		vm_touch(c, vm); /* the room that its request waits for may no longer be made */
 	if (why.code != REASON_NEEDS && !c->round_us)
 		preempt_for(c, vm);
 }

@@ -8,6 +8,9 @@
 #include "resource/state/level.h"
 #include "resource/state/vm_memory.h"
 
+#define FAILED_PAUSE_US (600 * HV_US_PER_S)
+#define FAILED_PAUSE_MAX_US (4 * 3600 * HV_US_PER_S)
+
 /* Who would have to leave a node. */
 struct eviction {
 	const struct node *n;
@@ -192,22 +195,74 @@ static bool waits_for_failover(const struct cluster *c, const struct vm *vm)
 	return false;
 }
 
-void preempt_for(struct cluster *c, struct vm *vm)
+/* Its start has failed wherever it was tried, and would stop the same guests after each short pause. */
+static bool rests_after_failure(struct cluster *c, const struct vm *vm)
 {
-	struct eviction best = {0}, e;
+	uint64_t pause_us = backoff_us(FAILED_PAUSE_US, FAILED_PAUSE_MAX_US, vm->attempts);
 
-	if (!c->tuning.preemption || c->arm != ARMED || vm->group || waits_for_failover(c, vm))
-		return;
+	return vm->attempts && !vm->n_avoid && gate_open(c, GATE_CLAIMS_END) &&
+	       moves_rest_until(c, vm->since_us + pause_us);
+}
+
+/* Only VMs that it must be apart from keep it off this host, and their shutdown or move has begun. */
+static bool rivals_leave(const struct cluster *c, const struct vm *vm, const struct node *n)
+{
+	const struct load room = room_of(c, n, vm);
+
+	return gate_open(c, GATE_CLAIMS_END) && placement_but_for_rivals(c, vm, n) &&
+	       enough(n, &room, vm);
+}
+
+/* False: nothing is to be evicted for it now. */
+static bool choose(struct cluster *c, const struct vm *vm, struct eviction *best)
+{
+	struct eviction e;
+
 	for (size_t i = 0; i < c->n_nodes; i++) {
 		const struct node *n = c->nodes[i];
 
 		if (placement_but_for_room(c, vm, n) && plan(c, vm, n, &e) &&
-		    (!best.n || gentler(&e, &best)))
-			best = e;
+		    (!best->n || gentler(&e, best)))
+			*best = e;
 	}
-	if (!best.n)
+	for (size_t i = 0; vm->n_rules && best->count && i < c->n_nodes; i++)
+		if (rivals_leave(c, vm, c->nodes[i]))
+			*best = (struct eviction){.n = c->nodes[i]};
+	return best->n != NULL;
+}
+
+/* Else the room that is free there would be kept from all VMs of lower priority, for nothing. */
+static void end_claim(struct cluster *c, struct vm *vm)
+{
+	if (!vm->prefer || vm->reserved || !gate_open(c, GATE_CLAIMS_END))
 		return;
+	vm_prefer(c, vm, 0);
+	c->freed = true;
+}
+
+void preempt_for(struct cluster *c, struct vm *vm)
+{
+	struct eviction best = {0};
+
+	if (!c->tuning.preemption || c->arm != ARMED || waits_for_failover(c, vm))
+		return;
+	if (vm->group || rests_after_failure(c, vm) || !choose(c, vm, &best)) {
+		end_claim(c, vm);
+		return;
+	}
 	vm_prefer(c, vm, best.n->id);
 	for (size_t i = 0; i < best.count; i++)
 		evict(c, best.victims[i], vm);
+}
+
+bool preempt_makes_room(const struct cluster *c, const struct vm *vm)
+{
+	const struct node *n = cluster_node(c, vm->prefer);
+
+	if (!n || !c->tuning.preemption || vm->reason.code == REASON_NEEDS || !node_reachable(n))
+		return false;
+	for (size_t i = 0; i < n->owned.count; i++)
+		if (leaves(n->owned.items[i], n))
+			return true;
+	return false;
 }

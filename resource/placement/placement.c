@@ -216,10 +216,14 @@ static bool waits_to_start_elsewhere(const struct cluster *c, const struct vm *m
 static const struct vm *reserved_for(const struct cluster *c, const struct vm *vm,
 				     const struct node *n)
 {
+	/* A return after maintenance can wait, and would have yet another guest evicted. */
+	bool returns = vm->home == n->id && vm_is_up(vm) && home_calls(c, vm) &&
+		       node_takes_vms(cluster_node(c, vm->node)) && gate_open(c, GATE_CLAIMS_END);
+
 	for (size_t i = 0; c->tuning.preemption && i < c->blocked.count; i++) {
 		const struct vm *other = c->blocked.items[i];
 
-		if (other->priority <= vm->priority)
+		if (other->priority <= vm->priority && !returns)
 			break;
 		if (other->prefer == n->id)
 			return other;
@@ -385,8 +389,10 @@ static bool is_tried(const struct cluster *c, const struct vm *vm, const struct 
 		return false;
 	if (vm->node)
 		return migrate && bar == BAR_VERDICT && move_is_tried(c, vm, n);
-	if (vm->request && vm->prefer == n->id)
-		return true; /* admin_vm_start() has asked for --force where it is needed */
+	/* admin_vm_start() has asked for --force where it is needed. Preemption sets `prefer`, too. */
+	if (vm->request && vm->prefer == n->id &&
+	    (vm->state != VM_BLOCKED || !gate_open(c, GATE_START_AWAITS_ROOM)))
+		return true;
 	return bar == BAR_VERDICT && (asked || vm->attempts) &&
 	       !fit_host_takes(c, vm, false, !asked);
 }
@@ -421,6 +427,36 @@ bool placement_stays(const struct cluster *c, const struct vm *vm, const struct 
 bool placement_but_for_room(const struct cluster *c, const struct vm *vm, const struct node *n)
 {
 	return has_stock(vm, n) && placement_stays(c, vm, n) &&
+	       fitness_bar(c, vm, n, false, NULL) == BAR_NONE;
+}
+
+/* A rival whose stop has failed is not waited for. */
+static bool rivals_leave(const struct vm *vm, const struct node *n)
+{
+	bool any = false;
+
+	for (size_t i = 0; i < vm->n_rules; i++) {
+		const struct rule *r = vm->rules[i];
+
+		for (size_t k = 0; r->kind == HV__RULE_KIND__RULE_APART && r->hard && k < r->n_vms;
+		     k++) {
+			const struct vm *other = r->members[k];
+			bool stops = other->state == VM_STOPPING && !is_stuck(other);
+
+			if (other == vm || (other->node != n->id && vm_goes_to(other) != n->id))
+				continue;
+			if (other->prefer == n->id || (!stops && vm_goes_to(other) == n->id))
+				return false;
+			any = true;
+		}
+	}
+	return any && !rule_excludes(vm, n->id);
+}
+
+bool placement_but_for_rivals(const struct cluster *c, const struct vm *vm, const struct node *n)
+{
+	return has_stock(vm, n) && fit_place(c, vm, n) == FIT_OK && !avoided(vm, n->id) &&
+	       !rules_leader(vm) && !vm->group && rivals_leave(vm, n) &&
 	       fitness_bar(c, vm, n, false, NULL) == BAR_NONE;
 }
 

@@ -74,6 +74,10 @@ int64_t placement_pages_free(const struct node *n, enum vm_pages pages);
 bool placement_pinned(const struct vm *vm);
 /* Could it start here if there were room? */
 bool placement_but_for_room(const struct cluster *c, const struct vm *vm, const struct node *n);
+/* The same, once the VMs have left that it must be apart from. They have begun to. */
+bool placement_but_for_rivals(const struct cluster *c, const struct vm *vm, const struct node *n);
+/* Has it crashed on this host, which is being drained, and kept its room to start there again? */
+bool placement_keeps_drained(const struct cluster *c, const struct vm *vm, const struct node *n);
 /* Would a storage, a hard rule or unfitness keep it away, even if the node were active and had room? */
 bool placement_barred(const struct cluster *c, const struct vm *vm, const struct node *n,
 		      bool migrate);

@@ -178,3 +178,155 @@ Test(brain_preempt, a_vm_does_not_evict_the_one_that_it_needs)
 	assert_quiet(w);
 	world_free(w);
 }
+
+static void runs_on(struct world *w, const char *name, uint64_t mem_mib, int32_t priority,
+		    const char *host)
+{
+	vm_add(w, name, mem_mib, priority, false);
+	vm_start(w, name, host);
+	all_succeed(w);
+}
+
+/* "top" and "mid" both claim the room that "low" leaves, and only one can have it. */
+static struct world *one_claim_too_many(struct world *w)
+{
+	set(w, "preemption", "on");
+	runs_on(w, "other", 8192, 99, "host3");
+	runs_on(w, "stays", 3500, 99, "host2");
+	runs_on(w, "low", 3500, 0, "host2");
+	runs_on(w, "top", 3500, 9, "host1");
+	runs_on(w, "mid", 3500, 5, "host1");
+	runs_on(w, "small", 100, 0, "host1");
+	lose(w, 1, "23");
+	all_succeed(w);
+	assert_vm(w, "top", VM_RUNNING, 2);
+	assert_vm(w, "mid", VM_BLOCKED, 0);
+	return w;
+}
+
+Test(brain_preempt, no_room_is_kept_for_a_vm_that_cannot_have_it)
+{
+	struct world *w = one_claim_too_many(count_world(3));
+
+	assert_vm(w, "small", VM_RUNNING, 2);
+	assert_quiet(w);
+	world_free(w);
+}
+
+Test(brain_preempt, hosts_of_level_19_keep_that_room)
+{
+	struct world *w = one_claim_too_many(world_of_level(3, 19));
+
+	assert_vm(w, "small", VM_BLOCKED, 0);
+	world_free(w);
+}
+
+/* Each start of "top" fails. Returns how often "low" is shut down in that time. */
+static unsigned evictions_in_vain(struct world *w, unsigned minutes)
+{
+	unsigned count = 0;
+
+	for (unsigned s = 0; s < minutes * 60; s += 5) {
+		if (vm_op(w, "top")) {
+			result(w, "top", HV_FAILED, ABSENT);
+		} else if (vm_op(w, "low")) {
+			bool stops = vm_op(w, "low")->kind == OP_VM_STOP;
+
+			count += stops;
+			result(w, "low", HV_OK, stops ? ABSENT : RUNNING);
+		}
+		tick(w, 5000);
+	}
+	return count;
+}
+
+Test(brain_preempt, a_vm_whose_start_fails_evicts_ever_more_rarely)
+{
+	struct world *w = count_world(1);
+
+	set(w, "preemption", "on");
+	runs_on(w, "low", 8000, 0, "host1");
+	vm_add(w, "top", 8000, 9, true);
+	cr_assert_eq(evictions_in_vain(w, 3), 1);
+	assert_vm(w, "low", VM_RUNNING, 1);
+	cr_assert_eq(evictions_in_vain(w, 57), 2);
+	assert_vm(w, "low", VM_RUNNING, 1);
+	vm_start(w, "top", ""); /* the administrator has mended it */
+	all_succeed(w);
+	assert_vm(w, "top", VM_RUNNING, 1);
+	world_free(w);
+}
+
+Test(brain_preempt, nobody_gives_way_while_a_rival_is_about_to_leave_a_place)
+{
+	struct world *w = count_world(2);
+
+	runs_on(w, "rival", 1000, 9, "host1");
+	runs_on(w, "low", 8000, 0, "host2");
+	vm_add(w, "top", 1000, 5, false);
+	rule_add(w, "spread", APART, "rival top", "", true);
+	set(w, "preemption", "on");
+	vm_stop(w, "rival", false);
+	vm_start(w, "top", "");
+	assert_vm(w, "low", VM_RUNNING, 2);
+	all_succeed(w);
+	assert_vm(w, "top", VM_RUNNING, 1);
+	assert_quiet(w);
+	world_free(w);
+}
+
+Test(brain_preempt, a_vm_does_not_return_into_room_that_is_being_made)
+{
+	struct world *w = count_world(2);
+
+	runs_on(w, "away", 2000, 50, "host1");
+	node_drain(w, "host1");
+	all_succeed(w);
+	runs_on(w, "other", 6000, 50, "host2");
+	vm_lock(w, "away", "backup");
+	node_resume(w, "host1");
+	runs_on(w, "low1", 3000, 0, "host1");
+	runs_on(w, "low2", 3000, 0, "host1");
+	runs_on(w, "low3", 2000, 1, "host1");
+	vm_lock(w, "away", "");
+	set(w, "preemption", "on");
+	vm_add(w, "top", 6000, 5, true);
+	result(w, "low1", HV_OK, ABSENT);
+	assert_vm(w, "away", VM_RUNNING, 2);
+	all_succeed(w);
+	assert_vm(w, "top", VM_RUNNING, 1);
+	assert_vm(w, "low3", VM_RUNNING, 1);
+	world_free(w);
+}
+
+Test(brain_preempt, a_start_is_answered_when_the_room_has_been_made)
+{
+	struct world *w = count_world(1);
+	hv_op_id start;
+
+	set(w, "preemption", "on");
+	runs_on(w, "low", 8000, 0, "host1");
+	vm_add(w, "top", 8000, 9, false);
+	vm_start(w, "top", "");
+	start = w->op;
+	cr_assert_eq(op(w, start)->state, OP_RUNNING);
+	all_succeed(w);
+	cr_assert_eq(op(w, start)->rc, HV_OK);
+	cr_assert_neq(op(w, start)->state, OP_RUNNING);
+	world_free(w);
+}
+
+Test(brain_preempt, or_when_it_will_not_be_made)
+{
+	struct world *w = count_world(1);
+	hv_op_id start;
+
+	set(w, "preemption", "on");
+	runs_on(w, "low", 8000, 0, "host1");
+	vm_add(w, "top", 8000, 9, false);
+	vm_start(w, "top", "");
+	start = w->op;
+	set(w, "preemption", "off");
+	cr_assert_eq(op(w, start)->rc, HV_NO_CAPACITY);
+	world_free(w);
+}

@@ -279,6 +279,26 @@ static void assert_united(struct world *w, uint64_t seed, const char *after)
 	}
 }
 
+/* A VM without rules waits only if no host has its memory and vCPUs free. */
+static void assert_room_is_used(struct world *w, uint64_t seed, const char *after)
+{
+	for (unsigned i = 0; i < VMS; i++) {
+		const struct vm *one = vm(w, vm_name(i));
+
+		for (hv_node_id id = 1;
+		     one->state == VM_BLOCKED && !one->n_rules && id <= NODES_MAX; id++) {
+			const struct node *n = node(w, id);
+			uint32_t vcpus = n->cpus * w->c->tuning.vcpus_per_cpu;
+
+			cr_assert(n->state != NODE_ONLINE || !node_takes_vms(n) ||
+				      n->mem_used_mib + one->mem_mib > n->mem_mib ||
+				      (vcpus && n->vcpus_used + one->vcpus > vcpus),
+				  "seed %llu: after %s %s is down, and host%u has room",
+				  (unsigned long long)seed, after, one->name, id);
+		}
+	}
+}
+
 /* Nothing is begun any more, however long it waits; nor when something else happens, after which
  * all is looked at again: then somebody would have been forgotten. */
 static void assert_at_rest(struct world *w, uint64_t seed, const char *after)
@@ -294,6 +314,7 @@ static void assert_at_rest(struct world *w, uint64_t seed, const char *after)
 			     (unsigned long long)seed, after);
 	}
 	assert_united(w, seed, after);
+	assert_room_is_used(w, seed, after);
 	for (size_t i = 0; i < cluster_vm_count(w->c); i++)
 		cr_assert(cluster_vm_at(w->c, i)->state != VM_STOPPING ||
 			      cluster_vm_at(w->c, i)->op,

@@ -7,6 +7,7 @@
 #include "resource/controller/fence/fencing.h"
 #include "resource/controller/vm/guest_health.h"
 #include "resource/controller/moves.h"
+#include "resource/controller/preempt.h"
 #include "resource/controller/vm/vm_machine.h"
 #include "resource/controller/vm/whereabouts.h"
 #include "resource/placement/local_disks.h"
@@ -94,6 +95,11 @@ static void end_with_reason(struct cluster *c, struct vm *vm, enum hv_rc rc)
 	request_end(c, vm, rc, text);
 }
 
+static bool awaits_room(const struct cluster *c, const struct vm *vm)
+{
+	return gate_open(c, GATE_START_AWAITS_ROOM) && preempt_makes_room(c, vm);
+}
+
 static void settle_start(struct cluster *c, struct vm *vm)
 {
 	const char *text = vm->reason.text;
@@ -103,7 +109,7 @@ static void settle_start(struct cluster *c, struct vm *vm)
 		request_end(c, vm, HV_OK, warns ? text : NULL);
 	else if (vm->state == VM_FAILED)
 		end_with_reason(c, vm, HV_FAILED);
-	else if (vm->state == VM_BLOCKED)
+	else if (vm->state == VM_BLOCKED && !awaits_room(c, vm))
 		end_with_reason(c, vm, HV_NO_CAPACITY);
 	else if (vm->state == VM_STOPPED)
 		end_with_reason(c, vm, HV_CANCELLED);
