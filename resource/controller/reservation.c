@@ -93,6 +93,13 @@ static bool is_in_service(const struct node *n)
 	return node_reachable(n) && node_takes_vms(n);
 }
 
+static bool is_served(const struct cluster *c, const struct vm *vm)
+{
+	const struct node *n = cluster_node(c, vm->reserved);
+
+	return is_in_service(n) || (placement_keeps_drained(c, vm, n) && fits(c, vm, n));
+}
+
 static bool is_for_pause(const struct cluster *c, const struct vm *vm)
 {
 	return vm->reserved && vm->retry_us && !vm->recover_from && gate_open(c, GATE_RESTART_ROOM);
@@ -101,6 +108,8 @@ static bool is_for_pause(const struct cluster *c, const struct vm *vm)
 static bool is_for_restart(const struct cluster *c, const struct vm *vm)
 {
 	if (is_for_pause(c, vm))
+		return true;
+	if (vm->reserved && placement_keeps_drained(c, vm, cluster_node(c, vm->reserved)))
 		return true;
 	return vm->reserved && vm->reserved == vm->prefer && !vm->recover_from &&
 	       (vm->task || (vm->restarts && gate_open(c, GATE_RESTART_ROOM)) ||
@@ -135,8 +144,7 @@ struct set reservations_renew(struct cluster *c)
 
 		if (!wants_room(vm))
 			continue;
-		if (!is_for_restart(c, vm) || !is_in_service(cluster_node(c, vm->reserved)) ||
-		    !holds(c, vm))
+		if (!is_for_restart(c, vm) || !is_served(c, vm) || !holds(c, vm))
 			vm_set_reserved(c, vm, 0);
 		set_append(&waiting, vm);
 	}
@@ -236,6 +244,46 @@ void reservation_for_pause(struct cluster *c, struct vm *vm)
 		vm_set_reserved(c, vm, placement_pick_queue(c, vm));
 }
 
+void reservation_after_crash(struct cluster *c, struct vm *vm, hv_node_id node, bool has_grown)
+{
+	const struct node *n = cluster_node(c, node);
+	struct load load = {0};
+	enum fit room;
+
+	if (!gate_open(c, GATE_CRASH_KEEPS_HOST) || c->arm != ARMED || vm->reserved ||
+	    vm->prefer != node || !node_reachable(n) || !wants_room(vm) || !needs_will_run(vm) ||
+	    placement_pick_queue(c, vm))
+		return;
+	load_add(&load, vm, +1);
+	room = placement_room(c, n, &load);
+	/* vcpus_per_cpu may have been lowered while it ran. */
+	if (room != FIT_OK && (room != FIT_CPU || has_grown))
+		return;
+	vm_set_reserved(c, vm, node);
+	if (!fits(c, vm, n))
+		vm_set_reserved(c, vm, 0);
+}
+
+void reservations_drain_begins(struct cluster *c, const struct node *n)
+{
+	for (size_t i = c->reserving.count; i-- > 0;) {
+		struct vm *vm = c->reserving.items[i];
+
+		if (!placement_keeps_drained(c, vm, n))
+			continue;
+		vm_set_reserved(c, vm, 0);
+		c->reserve_anew = true;
+	}
+}
+
+bool reservations_hold_drain(const struct cluster *c, const struct node *n)
+{
+	for (size_t i = 0; n->reservations && i < c->reserving.count; i++)
+		if (placement_keeps_drained(c, c->reserving.items[i], n))
+			return true;
+	return false;
+}
+
 void reservation_resized(struct cluster *c, struct vm *vm)
 {
 	const struct node *n = cluster_node(c, vm->reserved);
@@ -330,9 +378,18 @@ static bool round_ends(struct cluster *c)
 
 static bool a_host_drops_out(const struct cluster *c)
 {
-	for (size_t i = 0; c->reserving.count && i < c->n_nodes; i++)
-		if (c->nodes[i]->reservations && !is_in_service(c->nodes[i]))
-			return true;
+	for (size_t i = 0; c->reserving.count && i < c->n_nodes; i++) {
+		const struct node *n = c->nodes[i];
+
+		if (!n->reservations || is_in_service(n))
+			continue;
+		for (size_t k = 0; k < c->reserving.count; k++) {
+			const struct vm *vm = c->reserving.items[k];
+
+			if (vm->reserved == n->id && !is_served(c, vm))
+				return true;
+		}
+	}
 	return false;
 }
 

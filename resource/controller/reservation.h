@@ -50,6 +50,12 @@ void reservation_keep(struct cluster *c, struct vm *vm, hv_node_id node);
 void reservation_for_restart(struct cluster *c, struct vm *vm, hv_node_id node);
 /* The VM's next start waits for retry_us. It keeps its room, or gets some where it is to go. */
 void reservation_for_pause(struct cluster *c, struct vm *vm);
+/* No host takes the VM that has crashed on `node`. It keeps its room despite a drain or vcpus_per_cpu. */
+void reservation_after_crash(struct cluster *c, struct vm *vm, hv_node_id node, bool has_grown);
+/* A VM that has crashed before the drain has not been asked yet whether another host takes it. */
+void reservations_drain_begins(struct cluster *c, const struct node *n);
+/* Is a crashed VM about to start on this host again? */
+bool reservations_hold_drain(const struct cluster *c, const struct node *n);
 /* Ends the VM's reservation if its new size does not fit there. */
 void reservation_resized(struct cluster *c, struct vm *vm);
 /* Is there a reservation, other than for a task's restart or a pause? `n` NULL: on any host. */

@@ -69,7 +69,7 @@ enum fit placement_room(const struct cluster *c, const struct node *n, const str
 	return FIT_OK;
 }
 
-static enum fit fit_node(const struct node *n, bool for_drill)
+static enum fit fit_node(const struct node *n, bool despite_drain)
 {
 	if (n->state != NODE_ONLINE)
 		return FIT_OFFLINE;
@@ -81,17 +81,24 @@ static enum fit fit_node(const struct node *n, bool for_drill)
 		return FIT_UNFENCED;
 	if (n->in_transit || n->blocks_growth)
 		return FIT_DRAINED;
-	if ((n->admin != NODE_ACTIVE && !for_drill) || n->leaving != NODE_STAYS)
+	if ((n->admin != NODE_ACTIVE && !despite_drain) || n->leaving != NODE_STAYS)
 		return FIT_DRAINED;
 	return n->hypervisor_ok ? FIT_OK : FIT_HYPERVISOR;
+}
+
+bool placement_keeps_drained(const struct cluster *c, const struct vm *vm, const struct node *n)
+{
+	return n->admin == NODE_DRAINING && vm->reserved == n->id && vm->prefer == n->id &&
+	       vm->crashes_here && !vm->recover_from && gate_open(c, GATE_CRASH_KEEPS_HOST);
 }
 
 /* The node, and what the VM needs of it wherever there is room. */
 static enum fit fit_place(const struct cluster *c, const struct vm *vm, const struct node *n)
 {
-	enum fit fit = fit_node(n, n->admin == NODE_MAINTENANCE &&
-				       drill_is_at(&c->roll, n->id, ROLL_STAGING) &&
-				       drill_has_made(&c->roll, vm->uuid));
+	bool for_drill = n->admin == NODE_MAINTENANCE &&
+			 drill_is_at(&c->roll, n->id, ROLL_STAGING) &&
+			 drill_has_made(&c->roll, vm->uuid);
+	enum fit fit = fit_node(n, for_drill || placement_keeps_drained(c, vm, n));
 
 	if (fit == FIT_OK && storage_lacking_group(c, vm, n, NULL))
 		return FIT_STORAGE;

@@ -305,6 +305,12 @@ static bool gives_way_for_nothing(const struct cluster *c, const struct vm *vm)
 	return other && other->priority <= vm->priority;
 }
 
+/* The one start on a node that is being drained: of a VM that has crashed there. */
+static bool restarts_in_drain(const struct vm *vm, const struct operation *op, const struct node *n)
+{
+	return n->admin == NODE_DRAINING && op->kind == OP_VM_START && vm->crashes_here;
+}
+
 void vms_check_wishes(struct mind *m, uint64_t index, const struct operation *op)
 {
 	const struct vm *vm = op->vm ? cluster_vm(m->c, op->vm) : NULL;
@@ -329,8 +335,8 @@ void vms_check_wishes(struct mind *m, uint64_t index, const struct operation *op
 		why = "has a task";
 	else if (op->kind == OP_VM_MIGRATE && !vm->live_migration && !(op->flags & OP_F_PAUSED))
 		why = "is not to be migrated live";
-	else if (n && (n->state != NODE_ONLINE || n->admin != NODE_ACTIVE || !n->hypervisor_ok ||
-		       n->log_lost_us))
+	else if (n && (n->state != NODE_ONLINE || !n->hypervisor_ok || n->log_lost_us ||
+		       (n->admin != NODE_ACTIVE && !restarts_in_drain(vm, op, n))))
 		why = "is put on a node that takes none";
 	else if (gives_way_for_nothing(m->c, vm))
 		why = "makes room for one of no higher priority";

@@ -164,3 +164,84 @@ Test(crash, the_other_node_may_be_gone_when_its_pause_is_over)
 	assert_vm(w, "web1", VM_STARTING, 1);
 	world_free(w);
 }
+
+/* host2 is full, so web1 holds the drain of host1. */
+static struct world *with_held_drain(struct world *w)
+{
+	vm_add(w, "large", 8192, 0, false);
+	vm_start(w, "large", "host2");
+	running_vm(w, "web1", 1);
+	node_drain(w, "host1");
+	cr_assert_eq(node(w, 1)->reason.code, REASON_HELD);
+	return w;
+}
+
+Test(crash, one_that_holds_a_drain_is_restarted_there_and_holds_it_again)
+{
+	struct world *w = with_held_drain(world_new(2));
+
+	for (unsigned i = 0; i < 6; i++) { /* with pauses, and beyond restart_limit */
+		crash(w, HV__CAUSE__CAUSE_CRASHED);
+		assert_vm(w, "web1", VM_RUNNING, 1);
+		cr_assert_eq(node(w, 1)->admin, NODE_DRAINING);
+		cr_assert_eq(node(w, 1)->reason.code, REASON_HELD);
+	}
+	vm_stop(w, "large", false);
+	all_succeed(w);
+	assert_vm(w, "web1", VM_RUNNING, 2);
+	cr_assert_eq(node(w, 1)->admin, NODE_MAINTENANCE);
+	world_free(w);
+}
+
+Test(crash, the_drain_ends_if_it_is_stopped_in_its_pause)
+{
+	struct world *w = with_held_drain(world_new(2));
+
+	crash(w, HV__CAUSE__CAUSE_CRASHED);
+	observed(w, 1, "web1", ABSENT, HV__CAUSE__CAUSE_CRASHED);
+	assert_vm(w, "web1", VM_PENDING, 0);
+	cr_assert_eq(node(w, 1)->admin, NODE_DRAINING);
+	vm_stop(w, "web1", false);
+	cr_assert_eq(node(w, 1)->admin, NODE_MAINTENANCE);
+	vm_start(w, "web1", "");
+	assert_vm(w, "web1", VM_BLOCKED, 0);
+	world_free(w);
+}
+
+Test(crash, a_drained_host_restarts_no_vm_that_another_can_take_or_that_was_shut_down)
+{
+	struct world *w = with_held_drain(world_new(2));
+
+	observed(w, 1, "web1", ABSENT, HV__CAUSE__CAUSE_GUEST_SHUTDOWN);
+	assert_vm(w, "web1", VM_BLOCKED, 0);
+	world_free(w);
+
+	w = world_with_web1(2, 1);
+	node_drain(w, "host1");
+	result(w, "web1", HV_FAILED, RUNNING);
+	crash(w, HV__CAUSE__CAUSE_CRASHED);
+	assert_vm(w, "web1", VM_RUNNING, 2);
+	world_free(w);
+}
+
+Test(crash, hosts_of_level_19_leave_it_down)
+{
+	struct world *w = with_held_drain(world_of_level(2, 19));
+
+	observed(w, 1, "web1", ABSENT, HV__CAUSE__CAUSE_CRASHED);
+	assert_vm(w, "web1", VM_BLOCKED, 0);
+	world_free(w);
+}
+
+Test(crash, it_keeps_its_processors_on_a_host_that_is_above_a_new_limit)
+{
+	struct world *w = world_with_web1(1, 1);
+
+	for (char name[] = "a"; *name <= 'i'; name[0]++)
+		vm_add(w, name, 100, 0, true);
+	all_succeed(w);
+	set(w, "vcpus_per_cpu", "1");
+	for (unsigned i = 0; i < 3; i++)
+		crash(w, HV__CAUSE__CAUSE_CRASHED);
+	world_free(w);
+}

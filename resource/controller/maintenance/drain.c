@@ -5,6 +5,7 @@
 #include "resource/controller/maintenance/drain_deaths.h"
 #include "resource/controller/node_machine.h"
 #include "resource/controller/node_state.h"
+#include "resource/controller/reservation.h"
 #include "resource/controller/vm/obstacle.h"
 #include "resource/controller/task/restore.h"
 #include "resource/controller/vm/vm_machine.h"
@@ -125,9 +126,10 @@ static bool resumes_elsewhere(const struct cluster *c, const struct node *n)
 
 void drain_begin(struct cluster *c, struct node *n, const char *actor)
 {
+	bool is_new = n->admin != NODE_DRAINING;
 	struct operation *op;
 
-	if (n->admin != NODE_DRAINING)
+	if (is_new)
 		drain_forget_deaths(c, n);
 	for (size_t i = 0; i < n->owned.count; i++) {
 		struct vm *vm = n->owned.items[i];
@@ -146,6 +148,8 @@ void drain_begin(struct cluster *c, struct node *n, const char *actor)
 	n->drain_op = op ? op->id : 0;
 	node_reason(c, n, WHY(DRAIN, .subject = n->name));
 	node_admin_move(c, n, NODE_DRAINING, WHY(ADMIN, .subject = actor));
+	if (is_new)
+		reservations_drain_begins(c, n);
 	node_touch(c, n);
 }
 
@@ -266,6 +270,8 @@ void drain_settle(struct cluster *c, struct node *n)
 	if (op)
 		op_progress(c, op, op->total > left ? op->total - left : 0,
 			    op->total > left ? op->total : left);
+	if (!n->owned.count && reservations_hold_drain(c, n))
+		return;
 	if (!n->owned.count && !n->incoming.count && !node_has_steps(n)) {
 		if (node_has_claims(n) && gate_open(c, GATE_DRAIN_CLAIMS))
 			node_reason(c, n, WHY(HOLDS_VOLUMES, .subject = n->name));

@@ -97,6 +97,7 @@ static void owner_lost_it(struct cluster *c, struct vm *vm, struct why gone)
 	/* Not by a person's hand, nor by the guest's own. */
 	bool crashed = gone.code == REASON_CRASHED && gone.number;
 	hv_node_id node = vm->node;
+	uint32_t vcpus = vm->vcpus;
 
 	if (vm->state == VM_RECOVERING || vm->state == VM_FROZEN)
 		vm_unlock(c, vm, WHY(NODE_RETURNED, .subject = node_name(c, node)));
@@ -126,6 +127,8 @@ static void owner_lost_it(struct cluster *c, struct vm *vm, struct why gone)
 	} else if (ran) {
 		reservation_for_restart(c, vm, node);
 	}
+	if (ran && crashed)
+		reservation_after_crash(c, vm, node, vm->vcpus > vcpus);
 }
 
 void vm_owner_says(struct cluster *c, struct vm *vm, Hv__Observed observed, struct why gone)
