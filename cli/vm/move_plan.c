@@ -331,6 +331,18 @@ static void await_busy(Hv__MovePlan *plan, const Hv__WhatIfResponse *forecast)
 	message_set(&plan->refusal, "");
 }
 
+/* A drain is not held by a save that fails: the guest is shut down instead. */
+static void warn_of_restarts(struct cli *cli, const Hv__DrainPlan *drain)
+{
+	for (size_t i = 0; !cli->options.json && i < drain->n_vms; i++)
+		if (strcmp(drain->vms[i]->method, "save") == 0 && !drain->vms[i]->possible &&
+		    !*drain->vms[i]->refusal)
+			out_printf(&cli->out, YELLOW,
+				   "If its memory cannot be saved, %s is shut down and started on "
+				   "another host.\n",
+				   drain->vms[i]->vm);
+}
+
 enum hv_rc drain_dry_run(struct cli *cli, Hv__Command *command)
 {
 	_cleanup_message_ Hv__DrainPlan *drain = MESSAGE_NEW(drain_plan);
@@ -365,6 +377,7 @@ enum hv_rc drain_dry_run(struct cli *cli, Hv__Command *command)
 		drain->possible = drain->possible && drain->vms[i]->possible;
 	}
 	show_plans(cli, list, drain->vms, drain->n_vms);
+	warn_of_restarts(cli, drain);
 	rc = try_moves(cli, command, obstacles, drain->possible);
 	if (!cli->options.json)
 		show_verdict(cli, drain->vms, drain->n_vms, drain->possible && rc != HV_OK);
