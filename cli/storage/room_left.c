@@ -4,7 +4,6 @@
 #include "base/size.h"
 #include "base/text.h"
 #include "cli/dry_run.h"
-#include "cli/output/notice.h"
 #include "cli/storage/storages.h"
 #include "cli/storage/usage.h"
 #include "proto/effect_list.h"
@@ -111,36 +110,16 @@ static char *words_for_rest(const Hv__Effects *all, const char *storage, struct 
 				: ", which is less than the storage's reserve");
 }
 
-/* The host decides that only when it acts, and then deletes, since that may be the way to make room. */
-static void warn_of_full_trash(struct cli *cli, const Hv__ControlResponse *r)
-{
-	for (size_t i = 0; r && i < r->storage_list->n_storages; i++) {
-		const Hv__StorageItem *s = r->storage_list->storages[i];
-		const struct space space = space_of(s, s->name);
-
-		if (space.bytes && space.free_bytes + space.trash_bytes < room_for_trash(space))
-			cli_notice(cli, NOTICE_DROPPED,
-				   "storage %s is too full for the trash: data that this discards "
-				   "there is deleted for good",
-				   s->name);
-	}
-}
-
 void room_left_complete(struct cli *cli, Hv__Effects *all, size_t n_own)
 {
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
-	bool any = false, sets_aside = false;
+	bool any = false;
 
-	for (size_t i = 0; i < all->n_effects; i++) {
+	for (size_t i = 0; i < all->n_effects; i++)
 		any |= needs_room(all->effects[i], NULL);
-		sets_aside |=
-		    effect_kind_of(all->effects[i]) == effect_kind_info(EFFECT_DATA_SET_ASIDE);
-	}
-	if (!any && !sets_aside)
+	if (!any)
 		return;
 	r = ask_storages(cli);
-	if (sets_aside)
-		warn_of_full_trash(cli, r);
 	for (size_t i = 0; i < all->n_effects; i++) {
 		Hv__Effect *e = all->effects[i];
 

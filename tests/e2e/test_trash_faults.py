@@ -89,8 +89,6 @@ def test_the_trash_gives_way_to_a_guest_and_to_a_command(lab, cluster):
     assert not entries(cluster) and "running" in lab.exec("host1", "virsh", "domstate", "db").stdout
     told(cluster, *(f"entry {entry} in {SMALL}: the storage has only" for entry in ids))
 
-    wait_until(lambda: "small is too full" in cluster.run("vm", "remove", "db", "--delete-disks", "--stop", "--dry-run").stderr,
-               PATIENCE, "the dry run knows that the storage is full")
     assert "too full for the trash" in run(cluster, "vm stop db --force --wait", "vm remove db --delete-disks --yes --wait")
     fill("old", 700)
     fill("web", 700)
