@@ -7,6 +7,7 @@
 #include "cli/output/format.h"
 #include "cli/output/notice.h"
 #include "cli/access/projects.h"
+#include "cli/vm/write_check.h"
 #include "proto/damaged_disk.h"
 
 #include <jansson.h>
@@ -37,6 +38,8 @@ enum hv_rc cmd_vm_backup(struct cli *cli)
 		only = project_only_target(cli, cli->args[0]);
 	if (rc == HV_OK && !only)
 		rc = lookup_target(cli, &l, &target);
+	if (rc == HV_OK)
+		rc = write_check_latest(cli, cli->args[0], "backed up");
 	if (rc != HV_OK)
 		return rc;
 	body.name = (char *)cli->args[0];

@@ -4,6 +4,7 @@
 #include "cli/dry_run.h"
 #include "cli/lun/change.h"
 #include "cli/output/notice.h"
+#include "cli/storage/storages.h"
 #include "cli/storage/usage.h"
 #include "cli/vm/write_check.h"
 #include "resource/state/storage_list.h"
@@ -73,13 +74,10 @@ static enum hv_rc record(struct cli *cli)
 }
 
 /* An older state of the LUN lacks the files that snapshots, moves and new disks have made since. */
-static void name_lost_disks(struct cli *cli, const char *vm)
+static void name_lost_disks(struct cli *cli, const char *vm, const Hv__Usage *figures)
 {
-	_cleanup_usage_ struct usage u = {0};
-
-	usage_ask(cli, vm, NULL, &u);
-	for (size_t i = 0; u.figures && i < u.figures->n_disks; i++) {
-		const Hv__DiskUsage *d = u.figures->disks[i];
+	for (size_t i = 0; i < figures->n_disks; i++) {
+		const Hv__DiskUsage *d = figures->disks[i];
 
 		if (*d->error && strcmp(d->storage, cli->args[0]) == 0 && !d->medium)
 			cli_notice(cli, NOTICE_OPERATION_WARNING,
@@ -88,6 +86,29 @@ static void name_lost_disks(struct cli *cli, const char *vm)
 				       "hvcluster storage fetch") ", or restore a backup",
 				   vm, d->target, d->error);
 	}
+}
+
+/* An overlay on another storage is not rolled back with its base, and nothing in it tells of that. */
+static void name_overlays_elsewhere(const struct lun_change *c, const struct vm *vm,
+				    const Hv__Usage *figures)
+{
+	const Hv__DiskUsage *overlay = NULL;
+	bool has_files = false;
+
+	for (size_t i = 0; i < vm->n_storage; i++)
+		has_files |= !(vm->media_places >> i & 1) &&
+			     storage_lies_in(vm->storage[i], c->stored->place);
+	for (size_t i = 0; has_files && !overlay && i < figures->n_disks; i++)
+		if (figures->disks[i]->layers > 1 &&
+		    strcmp(figures->disks[i]->storage, c->stored->name) != 0)
+			overlay = figures->disks[i];
+	if (overlay)
+		cli_notice(
+		    c->cli, NOTICE_OPERATION_WARNING,
+		    "VM %s has its disk %s on storage %s, which was not rolled back. If that "
+		    "lies on a template that was written to after the array's snapshot, the "
+		    "disk is damaged: restore a backup",
+		    vm->name, overlay->target, overlay->storage);
 }
 
 /* After a merge the definition names the base, which has lost the merged writes again. */
@@ -100,13 +121,20 @@ static void name_newer_image(struct cli *cli, const char *vm)
 		    cli, NOTICE_OPERATION_WARNING,
 		    "VM %s may have too old a disk: %s. If you have deleted its snapshot since the "
 		    "array's, give the VM that image with " QUOTED_CMD(
-			"hvcluster vm edit") " before any backup, clone or snapshot",
+			"hvcluster vm edit") " before its backup job runs",
 		    vm, found);
 }
 
-static void name_doubts(struct cli *cli, const struct vm *vm)
+static void name_doubts(const struct lun_change *c, const struct vm *vm)
 {
-	name_lost_disks(cli, vm->name);
+	_cleanup_usage_ struct usage u = {0};
+	struct cli *cli = c->cli;
+
+	usage_ask(cli, vm->name, NULL, &u);
+	if (u.figures) {
+		name_lost_disks(cli, vm->name, u.figures);
+		name_overlays_elsewhere(c, vm, u.figures);
+	}
 	name_newer_image(cli, vm->name);
 	if (vm->saved.file)
 		cli_notice(cli, NOTICE_OPERATION_WARNING,
@@ -126,16 +154,43 @@ static enum hv_rc finish(struct lun_change *c)
 		const struct vm *vm = cluster_vm_at(c->now.c, i);
 
 		if (!vm->node && is_on_storage(c, vm))
-			name_doubts(c->cli, vm);
+			name_doubts(c, vm);
 	}
 	return rc == HV_OK ? lun_change_finish(c, c->stored) : rc;
 }
 
-static enum hv_rc foresee(const struct lun_change *c, const char *host)
+/* If a host reads each LUN's label and yet cannot use the storage, the catalog is too old or damaged. */
+static bool refuses_catalog(const struct lun_change *c, const struct lun_survey *s)
 {
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	const Hv__StorageItem *item;
+
+	for (size_t i = 0; i < s->list->n_luns; i++)
+		if (strcmp(s->list->luns[i]->storage, c->stored->name) != 0)
+			return false;
+	if (cli_storages(c->cli, c->stored->name, true, &r) != HV_OK ||
+	    !r->storage_list->n_storages)
+		return false;
+	item = r->storage_list->storages[0];
+	for (size_t i = 0; i < item->n_hosts; i++)
+		if (strcmp(item->hosts[i]->node, lun_survey_host(s)) == 0)
+			return strcmp(item->hosts[i]->state, "fails") == 0;
+	return false;
+}
+
+static enum hv_rc foresee(const struct lun_change *c, const struct lun_survey *s)
+{
+	_cleanup_free_ char *hint = hint_to_stop(c);
+
+	if (running_vm(c) && refuses_catalog(c, s))
+		return cli_fail(
+		    c->cli, HV_BUSY, hint,
+		    "storage %s was rolled back or has a damaged catalog, so the repair "
+		    "needs all its VMs stopped, and VM %s is not",
+		    c->stored->name, running_vm(c));
 	lun_change_step(
 	    c, "%s would restore what it finds damaged, which only the repair itself can tell",
-	    host);
+	    lun_survey_host(s));
 	if (running_vm(c))
 		cli_notice(c->cli, NOTICE_OPERATION_WARNING,
 			   "if the LUN was rolled back, the repair needs all VMs of the storage "
@@ -164,7 +219,7 @@ static enum hv_rc repair(struct lun_change *c)
 	if (rc == HV_OK)
 		rc = confirm(c->cli, lun_survey_host(&s));
 	if (rc == HV_OK && dry_run_is_on())
-		return foresee(c, lun_survey_host(&s));
+		return foresee(c, &s);
 	if (rc == HV_OK)
 		rc = record(c->cli);
 	if (rc != HV_OK)

@@ -146,7 +146,7 @@ const struct option_row option_rows[N_OPTIONS] = {
 	[OPT_START_FORCE] = {"force", 0, FLAG, FIELD(force), 0, 0, NULL,
 		"start a new VM that some host may run already; or on HOST, with a copy of its local disk"},
 	[OPT_IGNORE_IMAGES] = {"ignore-images", 0, FLAG, FIELD(ignore_images), 0, 0, NULL,
-		"also if that spoils a newer image on its disk, which no VM has"},
+		"also if a newer image, which no VM has, lies on its disk; a start spoils that image"},
 	[OPT_ADD_FORCE] = {"force", 0, FLAG, FIELD(force), 0, 0, NULL,
 		"add it also if libvirt refuses it, or its disks cannot be checked or seem not to be raw"},
 	[OPT_STOP_FIRST] = {"stop", 0, FLAG, FIELD(stop_first), 0, 0, NULL,

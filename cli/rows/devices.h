@@ -33,13 +33,13 @@ COMMAND("disk", "move", "VM DISK STORAGE|FOLDER", "move a disk to another storag
 	"The seed for cloud-init and the NVRAM file follow the first disk; a running VM's NVRAM does so at its next start.\n\n"
 	"  hvcluster disk move web1 vdb fast --wait\n"
 	"  hvcluster disk move web1 all /srv/new --bandwidth 100M",
-	3, 3, OPTIONS(ACTS, OPT_KEEP_OLD, OPT_MOVE_BANDWIDTH, OPT_NEW_FORCE), SENDS_COMMAND(VM_TASK), cmd_disk_move,
+	3, 3, OPTIONS(ACTS, OPT_KEEP_OLD, OPT_MOVE_BANDWIDTH, OPT_NEW_FORCE, OPT_IGNORE_IMAGES), SENDS_COMMAND(VM_TASK), cmd_disk_move,
 	ANSWER(json_accepted))
 COMMAND("disk", "compact", "VM DISK", "free the room that a disk's holes take, also while the VM runs",
 	"For a storage that cannot free the middle of a file, such as a shared LUN. Run fstrim in the guest first.\n"
 	"The disk is copied within its storage as by 'disk move', which needs room for its data for a while.\n"
 	"Of a disk with snapshots only the oldest layer gets smaller, so delete them first.",
-	2, 2, OPTIONS(ACTS, OPT_MOVE_BANDWIDTH, OPT_COMPACT_FORCE), SENDS_COMMAND(VM_TASK), cmd_disk_compact,
+	2, 2, OPTIONS(ACTS, OPT_MOVE_BANDWIDTH, OPT_COMPACT_FORCE, OPT_IGNORE_IMAGES), SENDS_COMMAND(VM_TASK), cmd_disk_compact,
 	ANSWER(json_accepted))
 DESTROYS("disk", "remove", "VM DISK", "detach a disk or drive; its file is kept",
 	"Unmount the disk in the guest first.",

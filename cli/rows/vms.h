@@ -25,12 +25,13 @@ COMMAND("vm", "clone", "VM NAME", "make a new VM from a template, a VM or a snap
 	"--cloud-init replaces the original's user data.",
 	2, 2, OPTIONS(MAKES_VM, OPT_NEW_START, OPT_IPS, OPT_GATEWAYS, OPT_DNS, OPT_DNS_SEARCH, OPT_CLONE_FULL, OPT_CLONE_LIVE,
 		OPT_CLONE_SNAPSHOT, OPT_CLONE_DISKS, OPT_IMPORT_MEMORY, OPT_IMPORT_VCPUS, OPT_CLONE_MAX_MEMORY, OPT_CLONE_MAX_VCPUS,
-		OPT_CLOUD_INIT, OPT_USER, OPT_SSH_KEYS, OPT_USER_PASSWORD, OPT_NEW_STORAGE, OPT_MACS, OPT_ORIGIN),
+		OPT_CLOUD_INIT, OPT_USER, OPT_SSH_KEYS, OPT_USER_PASSWORD, OPT_NEW_STORAGE, OPT_MACS, OPT_ORIGIN,
+		OPT_IGNORE_IMAGES),
 	SENDS_COMMAND(VM_TASK), cmd_vm_clone, ANSWER(json_new_vm), .by_grant = true)
 COMMAND("vm", "template", "VM", "make a stopped VM a template for thin clones",
 	"A template cannot be started, and its disks cannot be changed. 'hvcluster vm clone' makes VMs of it.\n"
 	"The VM must have neither snapshots nor a replica.",
-	1, 1, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_template, .waits = true, ANSWER(json_accepted))
+	1, 1, OPTIONS(ACTS, OPT_IGNORE_IMAGES), SENDS_COMMAND(VM_TASK), cmd_vm_template, .waits = true, ANSWER(json_accepted))
 COMMAND("vm", "untemplate", "VM", "make a template without thin clones a VM again",
 	NULL, 1, 1, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_template, .waits = true, ANSWER(json_accepted))
 COMMAND("vm", "rename", "VM NAME", "give a stopped VM another name",
@@ -38,7 +39,7 @@ COMMAND("vm", "rename", "VM NAME", "give a stopped VM another name",
 	2, 2, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_rename, .waits = true, ANSWER(json_accepted), .by_grant = true)
 COMMAND("vm", "export", "VM PATH", "write a stopped VM with its disks into one file",
 	"PATH is a new tar archive on this host. It is no OVA: only 'vm import' reads it.",
-	2, 2, OPTIONS(ACTS), SENDS_COMMAND(VM_TASK), cmd_vm_export, ANSWER(json_accepted))
+	2, 2, OPTIONS(ACTS, OPT_IGNORE_IMAGES), SENDS_COMMAND(VM_TASK), cmd_vm_export, ANSWER(json_accepted))
 COMMAND("vm", "import", "PATH [NAME]", "add a VM of VMware, Proxmox VE or Hyper-V, an OVA, or a file of 'vm export'",
 	"hvcluster vm import /mnt/esx/shop/shop.vmx --net lan --instant --original-off --wait\n"
 	"hvcluster vm import /mnt/esx --all --map-net 'VM Network=lan' --dry-run\n\n"
@@ -224,7 +225,7 @@ DESTROYS("vm", "enrol", "VM", "add the cluster's Secure Boot certificates to a s
 	MANY("enrolled", "! copy superseded ", 0), .waits = true, ANSWER(json_accepted))
 COMMAND("vm", "snapshot create", "VM NAME", "take a snapshot of a VM's disks and definition",
 	"The VM may run or be stopped. If the guest's agent answers, the file systems are frozen for the snapshot.",
-	2, 2, OPTIONS(ACTS, OPT_WITH_MEMORY, OPT_DESCRIPTION, MANY_VMS), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_create,
+	2, 2, OPTIONS(ACTS, OPT_WITH_MEMORY, OPT_DESCRIPTION, OPT_IGNORE_IMAGES, MANY_VMS), SENDS_COMMAND(VM_TASK), cmd_vm_snapshot_create,
 	MANY("snapshotted", "! template copy superseded ", 0), ANSWER(json_accepted), .by_grant = true)
 COMMAND("vm", "snapshot list", "[VM]", "all snapshots with their age and size, or a VM's as a tree",
 	"A snapshot's size is its saved memory, and what the guest has written between it and the next snapshot, or now.\n"
@@ -246,7 +247,7 @@ COMMAND("vm", "snapshot merge", "VM", "finish a merge that has failed or was can
 COMMAND("vm", "backup", "VM...", "back up a VM's disks and definition now; it may run",
 	"Only what has changed is stored. The backup gives way to a migration, a stop or a change of the VM, and\n"
 	"goes on afterwards. No job deletes a restore point that is made by hand. See also 'hvcluster backups'.",
-	1, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, OPT_TARGET, OPT_FULL, MANY_VMS), SENDS_COMMAND(VM_BACKUP), cmd_vm_backup,
+	1, CLI_EXEC_ARGS_MAX, OPTIONS(ACTS, OPT_TARGET, OPT_FULL, OPT_IGNORE_IMAGES, MANY_VMS), SENDS_COMMAND(VM_BACKUP), cmd_vm_backup,
 	MANY("backed up", "!", 0), .gentle = true, ANSWER(json_accepted), .by_grant = true)
 COMMAND("vm", "restore", "VM [POINT]", "put a VM back to a backup, or add it from one",
 	"VM is a name or UUID of 'hvcluster backups list'. Without POINT the newest undamaged one is taken. With\n"

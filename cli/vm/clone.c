@@ -2,6 +2,7 @@
 /* vm clone. */
 #include "cli/access/projects.h"
 #include "cli/vm/new_vm.h"
+#include "cli/vm/write_check.h"
 #include "proto/guest_os.h"
 #include "cli/output/notice.h"
 
@@ -107,5 +108,7 @@ enum hv_rc cmd_vm_clone(struct cli *cli)
 		rc = new_vm_clone_project(cli, spec, &choice);
 	if (rc == HV_OK)
 		rc = new_vm_clone_storage(cli, spec);
+	if (rc == HV_OK && !cli->options.snapshot)
+		rc = write_check_latest(cli, cli->args[0], "cloned");
 	return rc == HV_OK ? new_vm_begin(cli, &vm, spec) : rc;
 }

@@ -6,6 +6,7 @@
 #include "cli/vm/all_snapshots.h"
 #include "cli/trash/trash.h"
 #include "cli/vm/task.h"
+#include "cli/vm/write_check.h"
 #include "proto/snapshot.pb-c.h"
 
 #include <string.h>
@@ -37,6 +38,8 @@ static enum hv_rc begin(struct cli *cli, Hv__SnapshotAction action, const char *
 	Hv__VmTask task = HV__VM_TASK__INIT;
 	enum hv_rc rc = name ? cli_check_name(cli, "snapshot", name) : HV_OK;
 
+	if (rc == HV_OK && action == HV__SNAPSHOT_ACTION__SNAPSHOT_CREATE)
+		rc = write_check_latest(cli, cli->args[0], done);
 	if (rc != HV_OK)
 		return rc;
 	data.action = action;

@@ -5,6 +5,7 @@
 #include "cli/parse/path_word.h"
 #include "cli/storage/room_left.h"
 #include "cli/vm/task.h"
+#include "cli/vm/write_check.h"
 #include "proto/message.h"
 #include "cli/trash/trash.h"
 #include "cli/parse/values.h"
@@ -63,6 +64,8 @@ enum hv_rc cmd_disk_move(struct cli *cli)
 		message_set(&move->device, cli->args[1]);
 	if (rc == HV_OK)
 		rc = disk_move_read_options(cli, cli->args[2], move);
+	if (rc == HV_OK)
+		rc = write_check_latest(cli, cli->args[0], "moved");
 	if (rc == HV_OK && !move->keep_old)
 		trash_warn_of_base(cli, cli->args[0], *move->device ? move->device : NULL,
 				   "when its disk moves");
@@ -86,6 +89,8 @@ enum hv_rc cmd_disk_compact(struct cli *cli)
 	move->compacts = true;
 	if (rc == HV_OK)
 		rc = disk_move_read_options(cli, "", move);
+	if (rc == HV_OK)
+		rc = write_check_latest(cli, cli->args[0], "compacted");
 	if (rc != HV_OK)
 		return rc;
 	trash_warn_of_base(cli, cli->args[0], move->device, "when its disk is compacted");

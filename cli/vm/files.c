@@ -55,6 +55,8 @@ enum hv_rc cmd_vm_export(struct cli *cli)
 
 	if (rc == HV_OK)
 		rc = cli_ask_vm(cli, false, false, &shown);
+	if (rc == HV_OK)
+		rc = write_check_latest(cli, task.name, "exported");
 	if (rc != HV_OK)
 		return rc;
 	if (image_has_suffix(files->archive, strlen(files->archive), ".ova") ||
@@ -107,7 +109,8 @@ enum hv_rc cmd_vm_template(struct cli *cli)
 	Hv__VmTask task =
 	    task_of(cli, "template", undo ? "make it a VM again" : "make it a template");
 	Hv__VmTemplate data = HV__VM_TEMPLATE__INIT;
-	enum hv_rc rc = undo ? write_check_template(cli, task.name) : HV_OK;
+	enum hv_rc rc = undo ? write_check_template(cli, task.name)
+			     : write_check_latest(cli, task.name, "made a template");
 
 	if (rc != HV_OK)
 		return rc;

@@ -75,6 +75,14 @@ enum hv_rc write_check_add(struct cli *cli, const Hv__VmAdd *add, enum added_vm 
 	    "not added, because its disks cannot be compared with those of other VMs: %s", why);
 }
 
+static enum hv_rc refuse_older_disk(struct cli *cli, const char *done, const char *why)
+{
+	return cli_fail(cli, HV_REFUSED,
+			QUOTED_CMD("hvcluster vm edit") " to use that image" COMMA_OR OPT(
+			    "--ignore-images") " to give it up",
+			"not %s: %s", done, why);
+}
+
 static enum hv_rc check_or_warn(struct cli *cli, const char *vm, const struct host_query *query,
 				bool *ret_late)
 {
@@ -92,10 +100,7 @@ static enum hv_rc check_or_warn(struct cli *cli, const char *vm, const struct ho
 	if (rc == HV_REFUSED)
 		return cli_fail(cli, rc, NULL, "not started: %s", why);
 	if (rc == HV_EXISTS && !cli->options.ignore_images)
-		return cli_fail(cli, HV_REFUSED,
-				QUOTED_CMD("hvcluster vm edit") " to use that image" COMMA_OR OPT(
-				    "--ignore-images") " to give it up",
-				"not started: %s", why);
+		return refuse_older_disk(cli, "started", why);
 	return rc == HV_OK || rc == HV_EXISTS ? HV_OK : warn(cli, why);
 }
 
@@ -113,6 +118,14 @@ char *write_check_newer_image(struct cli *cli, const char *vm)
 	const char *why = "";
 
 	return ask(cli, &query, &replies, &why) == HV_EXISTS ? hv_xstrdup(why) : NULL;
+}
+
+enum hv_rc write_check_latest(struct cli *cli, const char *vm, const char *done)
+{
+	const bool asks = !cli->options.ignore_images && hv_name_valid(vm);
+	_cleanup_free_ char *found = asks ? write_check_newer_image(cli, vm) : NULL;
+
+	return found ? refuse_older_disk(cli, done, found) : HV_OK;
 }
 
 enum hv_rc write_check_copy(struct cli *cli, const char *vm)

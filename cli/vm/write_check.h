@@ -22,6 +22,11 @@ enum hv_rc write_check_start(struct cli *cli, const char *vm, bool *ret_late);
  * was found. Nothing is reported.
  */
 char *write_check_newer_image(struct cli *cli, const char *vm);
+/*
+ * Before a command that would pass a stopped VM's disks on as its present state: refuses as a start
+ * does if there is such an image. `done` is the command's word: "cloned".
+ */
+enum hv_rc write_check_latest(struct cli *cli, const char *vm, const char *done);
 /* As before a start, before the other site's rounds write to a VM's disks. */
 enum hv_rc write_check_copy(struct cli *cli, const char *vm);
 /* The words of dry runs, which run no step of the task that refuses it. */

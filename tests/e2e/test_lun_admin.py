@@ -64,6 +64,33 @@ def write_data(lab):
     return checksum(lab)
 
 
+def create(cluster, name):
+    cluster.run("vm", "create", name, "--storage", "san", "--disk", "8M", "--memory", "32M", "--stopped", "--wait")
+
+
+def write_layer(cluster, name):
+    """Takes the snapshot "old", and writes to the overlay, which is returned."""
+    cluster.run("vm", "snapshot", "create", name, "old", "--wait")
+    overlay = sources(cluster, name)["vda"]
+    cluster.lab.exec("host1", "qemu-io", "-c", "write -P 7 0 64k", overlay)
+    return overlay
+
+
+def array_snapshot(lab, file):
+    subprocess.run(["cp", "--sparse=always", lun_file(lab), file], check=True)
+
+
+def roll_back(cluster, file):
+    subprocess.run(["fallocate", "--punch-hole", "--length", "1G", lun_file(cluster.lab)], check=True)
+    subprocess.run(["dd", f"if={file}", f"of={lun_file(cluster.lab)}", "bs=1M", "conv=notrunc,sparse,fsync"], check=True)
+    wait_until(lambda: all(host["state"] == "fails" for host in san(cluster)["hosts"]), PATIENCE, "the storage is refused")
+
+
+def repair(cluster):
+    wait_until(lambda: not any(active(cluster.lab, host) for host in cluster.lab.hosts), PATIENCE, "the hosts give the volumes back")
+    return cluster.run("storage", "repair", "san", "--yes").stderr
+
+
 def become_a_new_cluster(lab, cluster):
     for host in lab.hosts:
         lab.forbid_restart(host, "clusterd")
@@ -253,26 +280,23 @@ def test_repair_after_damage(lab, cluster):
 def test_a_rollback_names_the_vms_whose_files_are_newer(lab, cluster, tmp_path):
     add_storage(cluster)
     for name in "db", "web", "mail", "dns", "app":
-        cluster.run("vm", "create", name, "--storage", "san", "--disk", "8M", "--memory", "32M", "--stopped", "--wait")
-    cluster.run("vm", "snapshot", "create", "mail", "old", "--wait")
-    overlay = sources(cluster, "mail")["vda"]
-    lab.exec("host1", "qemu-io", "-c", "write -P 7 0 64k", overlay)
-    cluster.run("vm", "snapshot", "create", "app", "old", "--wait")
-    lab.exec("host1", "qemu-io", "-c", "write -P 7 0 64k", sources(cluster, "app")["vda"])
+        create(cluster, name)
+    overlay = write_layer(cluster, "mail")
+    write_layer(cluster, "app")
     cluster.run("vm", "snapshot", "create", "app", "new", "--wait")
-    subprocess.run(["cp", "--sparse=always", lun_file(lab), tmp_path / "then"], check=True)
+    array_snapshot(lab, tmp_path / "then")
     cluster.run("vm", "snapshot", "delete", "app", "old", "--yes", "--wait")
     cluster.run("disk", "compact", "db", "vda", "--wait")
     cluster.run("vm", "snapshot", "delete", "mail", "old", "--yes", "--wait")
     cluster.run("vm", "start", "web", "dns", "--wait")
     cluster.run("vm", "save", "dns", "--wait")
-    subprocess.run(["dd", f"if={tmp_path}/then", f"of={lun_file(lab)}", "bs=4M", "conv=notrunc,fsync"], check=True)
-    wait_until(lambda: "rolled back" in cluster.run("storage", "list", "--json", check=False).stdout, PATIENCE, "the storage is refused")
     assert "VM web" in cluster.run("storage", "repair", "san", "--dry-run").stderr
-    refused(cluster, f"hvcluster storage {PLACE}", "storage", "repair", "san", "--yes")
+    roll_back(cluster, tmp_path / "then")
+    for option in "--dry-run", "--yes":
+        done = cluster.run("storage", "repair", "san", option, check=False)
+        assert done.returncode == 4 and f"hvcluster storage {PLACE}" in done.stderr, done
     cluster.run("vm", "stop", "web", "--force", "--wait")
-    wait_until(lambda: not any(active(lab, host) for host in lab.hosts), PATIENCE, "the hosts give its volume back")
-    said = cluster.run("storage", "repair", "san", "--yes").stderr
+    said = repair(cluster)
     assert "VM db cannot start" in said and "VM mail" in said and overlay in said and "vm discard dns" in said and "VM web" not in said
     assert "VM db lacks the file" in cluster.run("storage", "show", "san").stdout
     cluster.run("vm", "start", "web", "--wait")
@@ -283,6 +307,35 @@ def test_a_rollback_names_the_vms_whose_files_are_newer(lab, cluster, tmp_path):
     for name in "mail", "app":
         read = 'qemu-io -d /machine/peripheral/virtio-disk0/virtio-backend "read -q -P 7 0 64k"'
         assert not lab.exec(lab.guests()[name][0], "virsh", "qemu-monitor-command", name, "--hmp", read).stdout.strip()
+
+
+def test_no_command_passes_on_a_base_that_a_rollback_has_outdated(lab, cluster, tmp_path):
+    add_storage(cluster)
+    cluster.run("backups", "target", "add", "nas", "/srv/vms/nas")
+    create(cluster, "db")
+    overlay = write_layer(cluster, "db")
+    array_snapshot(lab, tmp_path / "then")
+    cluster.run("vm", "snapshot", "delete", "db", "old", "--yes", "--wait")
+    roll_back(cluster, tmp_path / "then")
+    repair(cluster)
+    for words in ("vm start db", "vm backup db", "vm clone db twin", "vm snapshot create db new", "vm export db /srv/vms/db.tar",
+                  "vm template db", "disk move db vda /srv/vms", "disk compact db vda"):
+        for option in "--dry-run", "--wait":
+            done = cluster.run(*words.split(), option, check=False)
+            assert done.returncode == 4 and overlay in done.stderr and "--ignore-images" in done.stderr, done
+    cluster.run("vm", "backup", "db", "--ignore-images", "--wait")
+
+
+def test_a_rollback_names_the_clones_on_other_storages(lab, cluster, tmp_path):
+    add_storage(cluster)
+    create(cluster, "base")
+    array_snapshot(lab, tmp_path / "then")
+    lab.exec("host1", "qemu-io", "-c", "write -P 7 0 64k", sources(cluster, "base")["vda"])
+    cluster.run("vm", "template", "base", "--wait")
+    cluster.run("vm", "clone", "base", "web", "--folder", "/srv/vms", "--wait")
+    roll_back(cluster, tmp_path / "then")
+    said = repair(cluster)
+    assert "VM web" in said and "VM base" not in said, said
 
 
 def test_recover_keeps_the_disks_once_the_lun_is_taken_over(lab, cluster):
