@@ -326,6 +326,19 @@ def test_no_command_passes_on_a_base_that_a_rollback_has_outdated(lab, cluster, 
     cluster.run("vm", "backup", "db", "--ignore-images", "--wait")
 
 
+def test_a_vm_that_waits_for_a_rolled_back_lun_starts_on_its_latest_layer(lab, cluster, tmp_path):
+    add_storage(cluster)
+    create(cluster, "db")
+    overlay = write_layer(cluster, "db")
+    array_snapshot(lab, tmp_path / "then")
+    cluster.run("vm", "snapshot", "delete", "db", "old", "--yes", "--wait")
+    roll_back(cluster, tmp_path / "then")
+    cluster.run("vm", "start", "db")
+    repair(cluster)
+    host = cluster.wait_running(["db"])["db"]["node"]
+    assert os.path.basename(overlay) in lab.exec(host, "virsh", "domblklist", "db").stdout
+
+
 def test_a_rollback_names_the_clones_on_other_storages(lab, cluster, tmp_path):
     add_storage(cluster)
     create(cluster, "base")

@@ -287,6 +287,37 @@ Test(lun, sync_only_lowers_and_reset_needs_the_lock_and_no_holds)
 	cr_assert(!san()->n_volumes && san()->serial == 4);
 }
 
+/* Returns whether web1's start looks for overlays. */
+static bool waits_through_a_repair(void)
+{
+	web1_on_the_lun();
+	vm_stop(w, "web1", true);
+	all_succeed(w);
+	HOLD(3, 1, NONE, 0);
+	ASK(1, LOCK);
+	IS(ASK(1, RESET), GRANTED);
+	cr_assert(!vm(w, "web1")->find_overlays, "it can still be backed up");
+	paths("123", false);
+	vm_start(w, "web1", "");
+	cr_assert(!vm(w, "web1")->node);
+	IS(ASK(1, RESET), GRANTED);
+	return vm(w, "web1")->find_overlays;
+}
+
+Test(lun, a_vm_that_waits_for_a_repair_looks_for_overlays)
+{
+	cr_assert(waits_through_a_repair());
+}
+
+Test(lun, a_repair_raises_no_doubt_at_a_former_level)
+{
+	world_free(w);
+	w = world_of_level(3, 19);
+	cr_assert_eq(add("san", "lvm", WWID), HV_OK);
+	tick(w, 6000);
+	cr_assert(!waits_through_a_repair());
+}
+
 Test(lun, records_are_bounded)
 {
 	for (uint64_t number = 1; number <= LUN_MAX_RECORDS; number++)

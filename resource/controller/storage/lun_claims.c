@@ -4,9 +4,11 @@
 #include "base/text.h"
 #include "resource/controller/answer.h"
 #include "resource/controller/storage/lun_blocker.h"
+#include "resource/controller/storage/storage_drain.h"
 #include "resource/placement/storage.h"
 #include "resource/state/level.h"
 #include "resource/state/lun.h"
+#include "resource/state/overlay_list.h"
 #include "resource/state/state_fields.h"
 
 #define VERB(name) HV__LUN_REQUEST__VERB__##name
@@ -218,6 +220,26 @@ static Hv__LunAnswer__Result reset(struct lun *l, const struct node *n, uint64_t
 	return RESULT(GRANTED);
 }
 
+/*
+ * The LUN now counts as it is, and may have overlays again that were merged since. A VM that waits for
+ * it starts without anybody's command, and so without the check of `vm start`. True: there is one.
+ */
+static bool doubt_waiting_vms(struct cluster *c, const struct lun *l)
+{
+	const struct storage *s = cluster_storage_by_name(c, l->storage);
+	bool any = false;
+
+	for (size_t i = 0; gate_open(c, GATE_NEWEST_CHAIN) && i < cluster_vm_count(c); i++) {
+		struct vm *vm = (struct vm *)cluster_vm_at(c, i);
+
+		if (vm->node || vm->intent != INTENT_STARTED || !vm_uses_storage(c, vm, s))
+			continue;
+		overlay_doubt(c, vm);
+		any = true;
+	}
+	return any;
+}
+
 /* ---- the end of a boot */
 
 void luns_keep_still(struct cluster *c)
@@ -326,7 +348,8 @@ bool lun_asked(struct cluster *c, const Hv__Event *ev)
 	struct lun *l = cluster_lun(c, asked->lun->storage);
 	struct node *n = node_get(c, ev->proposer);
 	struct answer a = admit(c, l, n, asked->lun);
-	bool had_claims;
+	Hv__LunAnswer__Result result;
+	bool had_claims, doubts;
 
 	action_reply(c->out, ev, a.rc, a.text, a.hint, 0);
 	wording_drop(&a.wording);
@@ -334,7 +357,11 @@ bool lun_asked(struct cluster *c, const Hv__Event *ev)
 		return false;
 	had_claims = node_has_claims(n);
 	luns_node_boot(c, n, asked->boot_id);
-	c->out->items[c->out->count - 1].lun_result = carry_out(c, l, n, asked, now_us);
+	result = carry_out(c, l, n, asked, now_us);
+	c->out->items[c->out->count - 1].lun_result = result;
+	doubts =
+	    asked->lun->verb == VERB(RESET) && result == RESULT(GRANTED) && doubt_waiting_vms(c, l);
 	settle_at(c, now_us);
-	return lun_blocker_has_yielded(c) || (is_watched(c, n) && had_claims != node_has_claims(n));
+	return doubts || lun_blocker_has_yielded(c) ||
+	       (is_watched(c, n) && had_claims != node_has_claims(n));
 }
