@@ -152,6 +152,28 @@ static void find_strangers(Hv__SnapshotSurvey *s)
 	}
 }
 
+/*
+ * A storage that was rolled back has a merged layer again. The records give its snapshot the file
+ * below, so a revert would lose the layer's data.
+ */
+static void refuse_strangers_below(const Hv__SnapshotSurvey *s, size_t known)
+{
+	for (size_t i = 0; i < known && known < s->n_files; i++) {
+		Hv__SnapshotFile again = *s->files[i];
+
+		if (again.state != STATE(PRESENT) || again.backing || !is_qcow2(&again))
+			continue;
+		look_at(s, &again);
+		if (again.backing > known)
+			fail(
+			    HV_REFUSED,
+			    "%s lies on %s, which the records lack, as after a rollback of its "
+			    "storage: with the VM stopped, merge the latter into the file below it "
+			    "('qemu-img commit', then 'qemu-img rebase -u')",
+			    again.path, s->files[again.backing - 1]->path);
+	}
+}
+
 /* ---- the VM's chains */
 
 /* A file that cannot be read ends its chain. The step that needs it says so. */
@@ -205,6 +227,8 @@ static void follow_chains(const Hv__SnapshotSurvey *s)
 
 void snapshot_survey(Hv__SnapshotSurvey *survey)
 {
+	const size_t known = survey->n_files;
+
 	if (survey->n_files > SURVEY_FILES_MAX)
 		fail(HV_PROTOCOL, "the survey has too many files");
 	for (size_t i = 0; i < survey->n_files; i++)
@@ -216,5 +240,6 @@ void snapshot_survey(Hv__SnapshotSurvey *survey)
 			look_in_pool(survey, survey->files[i]->path);
 	if (hv_uuid_valid(survey->uuid) && !survey->n_cleanup)
 		find_strangers(survey);
+	refuse_strangers_below(survey, known);
 	follow_chains(survey);
 }

@@ -339,6 +339,22 @@ def test_a_vm_that_waits_for_a_rolled_back_lun_starts_on_its_latest_layer(lab, c
     assert os.path.basename(overlay) in lab.exec(host, "virsh", "domblklist", "db").stdout
 
 
+def test_a_layer_that_a_rollback_has_brought_back_is_not_skipped(lab, cluster, tmp_path):
+    add_storage(cluster)
+    create(cluster, "db")
+    base, middle = sources(cluster, "db")["vda"], write_layer(cluster, "db")
+    cluster.run("vm", "snapshot", "create", "db", "new", "--wait")
+    top = sources(cluster, "db")["vda"]
+    array_snapshot(lab, tmp_path / "then")
+    cluster.run("vm", "snapshot", "delete", "db", "old", "--yes", "--wait")
+    roll_back(cluster, tmp_path / "then")
+    repair(cluster)
+    refused(cluster, middle, "vm", "snapshot", "revert", "db", "new", "--yes", "--wait")
+    lab.exec("host1", "sh", "-ec", f"qemu-img commit -d -b {base} {middle}; qemu-img rebase -u -F qcow2 -b {base} {top}; rm {middle}")
+    cluster.run("vm", "snapshot", "revert", "db", "new", "--yes", "--wait")
+    lab.exec("host1", "qemu-io", "-r", "-c", "read -q -P 7 0 64k", sources(cluster, "db")["vda"])
+
+
 def test_a_rollback_names_the_clones_on_other_storages(lab, cluster, tmp_path):
     add_storage(cluster)
     create(cluster, "base")
