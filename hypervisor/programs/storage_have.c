@@ -10,6 +10,7 @@
 #include "proto/message.h"
 #include "proto/phrases.h"
 #include "storage/guest_path.h"
+#include "storage/lvm/call.h"
 #include "storage/lvm/luns.h"
 
 #include <fcntl.h>
@@ -59,6 +60,8 @@ static char *lack_file(const struct use *use, const char *path, bool writes)
 	if (error == ENOENT)
 		*use->codes |= CODE_MISSING | (user && use->writes ? CODE_NO_DISK : 0);
 	obstacle = error ? error_words(error) : lun_guest_obstacle(path);
+	if (!obstacle && writes && lun_is_write_protected(path))
+		obstacle = hv_xstrdup("is on a LUN that is write-protected for this host");
 	return obstacle || !(user || writes) ? obstacle : file_rights_lack(user, path, writes);
 }
 

@@ -42,6 +42,7 @@
 #include "proto/storage_kind.h"
 #include "storage/guest_path.h"
 #include "storage/lvm/attach.h"
+#include "storage/lvm/call.h"
 #include "storage/room.h"
 
 #include <dirent.h>
@@ -108,8 +109,10 @@ static int probe_folder(const char *path, void *block)
 	int fd;
 
 	/* A write to a shared LUN would wait for its lock, and a listing there is never cached. */
-	if (guest_folder_has_lock(path))
+	if (guest_folder_has_lock(path)) {
+		refuses_writes = lun_is_write_protected(path);
 		return probe_list(path);
+	}
 	gethostname(host, sizeof(host) - 1);
 	file = hv_xasprintf("%s/.hvcluster-probe-%s", path, host);
 	fd = open_direct(file, O_RDWR | O_CREAT);

@@ -24,6 +24,19 @@ char *lun_socket(const char *storage)
 	return hv_xasprintf(LUN_RUN "%s.socket", storage);
 }
 
+char *lun_protection_note(const char *storage)
+{
+	return hv_xasprintf(LUN_RUN "%s.read-only", storage);
+}
+
+bool lun_is_write_protected(const char *path)
+{
+	_cleanup_free_ char *storage = lun_storage_of(path);
+	_cleanup_free_ char *note = storage ? lun_protection_note(storage) : NULL;
+
+	return note && access(note, F_OK) == 0;
+}
+
 static Hv__LunReply *failure(enum hv_rc rc, const char *storage, const char *what)
 {
 	Hv__LunReply *reply = MESSAGE_NEW(lun_reply);

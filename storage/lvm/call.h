@@ -16,6 +16,10 @@
 char *lun_storage_of(const char *path);
 /* Malloc'ed. */
 char *lun_socket(const char *storage);
+/* The file that the server keeps while this host's kernel takes a LUN for read-only. Malloc'ed. */
+char *lun_protection_note(const char *storage);
+/* By that file, so it never hangs. False also if the path is on no LUN. */
+bool lun_is_write_protected(const char *path);
 /*
  * Never NULL; the caller frees. HV_NO_DAEMON: no server runs. HV_TIMEOUT: there was no progress for
  * `patience_ms`, and the call may still take effect. `advanced` may be NULL.

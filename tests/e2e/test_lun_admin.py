@@ -367,6 +367,23 @@ def test_a_rollback_names_the_clones_on_other_storages(lab, cluster, tmp_path):
     assert "VM web" in said and "VM base" not in said, said
 
 
+def test_a_host_that_cannot_write_to_the_lun_is_named_and_gets_no_vm(lab, cluster):
+    def findings():
+        return cluster.run("status").stdout.count("no longer takes writes"), cluster.run(*move, "--dry-run", check=False).returncode
+
+    move = "vm", "migrate", "db", "host2"
+    add_storage(cluster)
+    create(cluster, "db")
+    cluster.run("vm", "start", "db", "host1", "--wait")
+    try:
+        lab.exec("host2", "blockdev", "--setro", "/dev/lun1")
+        wait_until(lambda: all(findings()), PATIENCE, "status and the plan tell of it", step=1)
+    finally:
+        lab.exec("host2", "blockdev", "--setrw", "/dev/lun1")
+    wait_until(lambda: not any(findings()), PATIENCE, "both are content", step=1)
+    cluster.run(*move, "--wait")
+
+
 def test_recover_keeps_the_disks_once_the_lun_is_taken_over(lab, cluster):
     prepare(lab, cluster)
     add_storage(cluster)

@@ -18,6 +18,8 @@ bool admin_status(Hv__LunReply *reply)
 
 	if (!c || !members_check(c->t))
 		return false;
+	if (!server.is_copy)
+		members_note_protection();
 	for (size_t lun = 0; lun < c->t->n_luns; lun++) {
 		Hv__LunPart *part = MESSAGE_NEW(lun_part);
 

@@ -114,6 +114,20 @@ bool members_check(const Hv__LunCatalog *t)
 	return true;
 }
 
+void members_note_protection(void)
+{
+	_cleanup_free_ char *note = lun_protection_note(server.name);
+	int read_only = 0;
+
+	for (size_t lun = 0; lun < MAX_LUNS && !read_only; lun++)
+		if (members[lun].fd && ioctl(members[lun].fd, BLKROGET, &read_only) != 0)
+			read_only = 0;
+	if (read_only)
+		mknod(note, S_IFREG | 0644, 0);
+	else
+		unlink(note);
+}
+
 static char *kept_device(size_t lun)
 {
 	GUARD(&mutex);

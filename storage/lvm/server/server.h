@@ -78,6 +78,8 @@ void *blocks_raw(uint64_t bytes);
 int member_open(const char *wwid, char **ret_device);
 /* Finds each LUN again, and compares its label and size with the table. Without one: only the first LUN. */
 bool members_check(const Hv__LunCatalog *t);
+/* Renews the file of lun_protection_note(). */
+void members_note_protection(void);
 /* Malloc'ed. */
 char *member_device(const Hv__LunCatalog *t, size_t lun);
 unsigned members_sector_bytes(void);
