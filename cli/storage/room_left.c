@@ -110,13 +110,55 @@ static char *words_for_rest(const Hv__Effects *all, const char *storage, struct 
 				: ", which is less than the storage's reserve");
 }
 
+static bool is_set_aside(const Hv__Effect *e)
+{
+	return effect_kind_of(e) == effect_kind_info(EFFECT_DATA_SET_ASIDE);
+}
+
+/* A storage with disks of the VM on which the trash gives way already. NULL: none is known. */
+static const char *short_of_room(struct cli *cli, const Hv__ControlResponse *r, const char *vm)
+{
+	_cleanup_usage_ struct usage u = {0};
+
+	for (size_t i = 0; r && i < r->storage_list->n_storages; i++) {
+		const Hv__StorageItem *s = r->storage_list->storages[i];
+		const struct space space = space_of(s, s->name);
+
+		if (space.free_bytes + space.trash_bytes >= room_for_trash(space))
+			continue;
+		if (!u.figures && !u.error)
+			usage_ask(cli, vm, NULL, &u);
+		for (size_t k = 0; u.figures && k < u.figures->n_disks; k++)
+			if (!u.figures->disks[k]->medium &&
+			    strcmp(u.figures->disks[k]->storage, s->name) == 0)
+				return s->name;
+	}
+	return NULL;
+}
+
+static void doubt_trash(struct cli *cli, const Hv__ControlResponse *r, Hv__Effect *e)
+{
+	_cleanup_free_ char *detail = NULL;
+	const char *storage = NULL;
+
+	for (size_t i = 0; !storage && i < e->n_vms; i++)
+		storage = short_of_room(cli, r, e->vms[i]);
+	if (!storage)
+		return;
+	detail = hv_xasprintf("%s; but storage %s is too full for the trash, so data there is "
+			      "deleted at once",
+			      e->detail, storage);
+	message_set(&e->detail, detail);
+	effect_word(e);
+}
+
 void room_left_complete(struct cli *cli, Hv__Effects *all, size_t n_own)
 {
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
 	bool any = false;
 
 	for (size_t i = 0; i < all->n_effects; i++)
-		any |= needs_room(all->effects[i], NULL);
+		any |= needs_room(all->effects[i], NULL) || is_set_aside(all->effects[i]);
 	if (!any)
 		return;
 	r = ask_storages(cli);
@@ -125,6 +167,8 @@ void room_left_complete(struct cli *cli, Hv__Effects *all, size_t n_own)
 
 		if (needs_room(e, NULL) && storage_of(r, e->object))
 			message_set(&e->object, storage_of(r, e->object)->name);
+		if (is_set_aside(e))
+			doubt_trash(cli, r, e);
 	}
 	drop_superseded(all, n_own);
 	for (size_t i = 0; i < all->n_effects; i++) {

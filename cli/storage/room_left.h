@@ -12,6 +12,7 @@ struct space room_of_target(struct cli *cli, const char *target);
 /*
  * Completes each effect "room-needed" with the room that is left when all of them have come about. A
  * command's own measurement, which is among the last `n_own`, replaces the trial's figure for its storage.
+ * An effect "data-set-aside" is told if the trash has no room.
  */
 void room_left_complete(struct cli *cli, Hv__Effects *all, size_t n_own);
 

@@ -10,7 +10,7 @@ import pytest
 
 from labkit import PATIENCE, wait_until
 from local_disks import refused
-from lun_lab import PLACE, active, add_storage, lun_file, lvm, volumes, wwid
+from lun_lab import PLACE, active, add_storage, leave_free, lun_file, lvm, volumes, wwid
 from moved_disks import sources
 from test_recover import FAR, PASSWORD, add, do, prepare, sums, write
 
@@ -382,6 +382,19 @@ def test_a_host_that_cannot_write_to_the_lun_is_named_and_gets_no_vm(lab, cluste
         lab.exec("host2", "blockdev", "--setrw", "/dev/lun1")
     wait_until(lambda: not any(findings()), PATIENCE, "both are content", step=1)
     cluster.run(*move, "--wait")
+
+
+def test_a_dry_run_promises_no_trash_on_a_full_storage(lab, cluster):
+    remove = "vm", "remove", "db", "--delete-disks"
+    add_storage(cluster)
+    cluster.run("settings", "set", "trash_days", "3")
+    create(cluster, "db")
+    assert "deleted at once" not in cluster.run(*remove, "--dry-run").stdout
+    leave_free(lab, 100 * MIB)
+    wait_until(lambda: "deleted at once" in cluster.run(*remove, "--dry-run").stdout, PATIENCE, "the dry run tells", step=1)
+    cluster.run(*remove, "--yes", "--wait")
+    wait_until(lambda: not volumes(lab).keys() - {"v" + lab.exec("host1", "stat", "-c", "%i", f"{PLACE}/ballast").stdout.strip()},
+               PATIENCE, "the disk is deleted")
 
 
 def test_recover_keeps_the_disks_once_the_lun_is_taken_over(lab, cluster):
