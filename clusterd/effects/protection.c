@@ -1,15 +1,25 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The protection that a trial's commands take away. The votes are not known here. */
 #include "clusterd/views/view_protection.h"
+#include "resource/controller/fence/disk_witness.h"
 #include "resource/effects/comparison.h"
 #include "resource/forecast/setback.h"
 #include "resource/placement/rule.h"
 
+/* A host says only later that it has left the disk witness. */
+static bool is_leaving_witness(const struct cluster *c, const struct node *n)
+{
+	return n->witness && disk_witness_peer(c, n->id) && !c->list.device &&
+	       disk_witness_obstacle(c, cluster_setting(c, DISK_WITNESS));
+}
+
 static bool can_be_fenced(const struct cluster *c, hv_node_id id)
 {
 	const struct view v = {.c = c, .current = true, .now_us = cluster_now_us(c)};
+	struct node n = *cluster_node(c, id);
 
-	return view_can_be_fenced(&v, cluster_node(c, id));
+	n.both_go_on |= is_leaving_witness(c, &n);
+	return view_can_be_fenced(&v, &n);
 }
 
 /* The reason that no forecast knows, or NULL. */

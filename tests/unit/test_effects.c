@@ -106,6 +106,45 @@ Test(effects, several_commands_are_compared_as_a_whole)
 			 "! VM dns restarts on host1\n");
 }
 
+/* Only its watchdog can fence the host. */
+static void bind_to_witness(hv_node_id id, const char *name)
+{
+	Hv__NodeWatchdog dog = HV__NODE_WATCHDOG__INIT;
+	Hv__Event ev = HV__EVENT__INIT;
+
+	fence_remove(w, name, "bmc");
+	dog.node = id;
+	dog.incarnation_seen = w->incarnation[id];
+	dog.generation = cluster_watchdog_generation(w->c);
+	dog.watchdog_ms = 5000;
+	dog.lease_ms = 2000;
+	dog.witness = 7;
+	ev.body_case = HV__EVENT__BODY_NODE_WATCHDOG;
+	ev.node_watchdog = &dog;
+	step(w, &ev, id);
+}
+
+Test(effects, a_host_that_needs_the_disk_witness_loses_its_protection_with_it)
+{
+	static const char lost[] = "! VM dns is no longer protected: its host cannot be fenced\n";
+	Hv__StorageAdd add = HV__STORAGE_ADD__INIT;
+	Hv__SettingSet none = HV__SETTING_SET__INIT;
+	char *host = "host1";
+
+	add.name = "nas";
+	add.kind = "folder";
+	add.place = "/srv/nas";
+	must(SENT(STORAGE_ADD, &add));
+	set(w, "disk_witness", "nas");
+	bind_to_witness(1, host);
+	none.key = "disk_witness";
+	cr_expect_str_eq(try_body(HV__COMMAND__BODY_SETTING_SET, &none, UINT32_MAX), lost);
+	cr_expect_str_eq(try_body(HV__COMMAND__BODY_STORAGE_ADD, &add, UINT32_MAX), "");
+	add.hosts = &host;
+	add.n_hosts = 1;
+	cr_expect_str_eq(try_body(HV__COMMAND__BODY_STORAGE_ADD, &add, UINT32_MAX), lost);
+}
+
 Test(effects, protection_that_goes_is_named_with_its_reason)
 {
 	Hv__Arm off = HV__ARM__INIT;
