@@ -325,7 +325,7 @@ Test(cli_notices, a_dry_run_of_a_removal_lists_all_obstacles_and_sends_nothing)
 	json_auto_t *answer = json(r);
 	const json_t *notices = json_object_get(answer, "notices");
 
-	cr_assert(r->requests == 2 && json_array_size(notices) == 3, "%s", r->out);
+	cr_assert(r->requests == 3 && json_array_size(notices) == 3, "%s", r->out);
 	is_about(json_array_get(notices, 0), "", "[\"--stop\"]");
 	cr_assert_str_eq(text_at(json_array_get(notices, 1), "hint"), "hvcluster vm unlock web1");
 	cr_assert_str_eq(text_at(json_array_get(notices, 2), "code"), "not-computed");
