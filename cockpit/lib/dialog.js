@@ -30,7 +30,7 @@ import { alertBox, button, errorText, spinner } from "./widgets.js";
  *   required field is empty
  * @property {Subject[]} [subjects] looked for just before the command is sent
  * @property {number} [everyMs] repeats the dry run
- * @property {boolean} [ownWarnings] the body shows the dry run's warnings
+ * @property {boolean | string} [ownWarnings] the body shows the dry run's warnings: all, or those with this code
  * @property {(dryRun: DryRun) => import("./problems.js").Problem[]} [obstacles] further ones in the dry run's answer
  * @property {import("./edit.js").Edit<any>} [edit] set by openEdit()
  * @property {string} [label] of the submit button; none: there is no such button

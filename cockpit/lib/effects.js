@@ -55,7 +55,7 @@ function sideEffectsView(effects) {
 
 /**
  * @param {DryRun} dryRun
- * @param {boolean} [ownWarnings] the dialog shows them in its plan
+ * @param {boolean | string} [ownWarnings] the dialog shows them in its plan: all, or those with this code
  * @param {import("./hints.js").FieldOf} [fieldOf]
  */
 export function effectsView(dryRun, ownWarnings, fieldOf) {
@@ -65,12 +65,13 @@ export function effectsView(dryRun, ownWarnings, fieldOf) {
     const { effects = [], notices = [] } = dryRun.latest?.answer ?? {};
     // For scripts, some plans repeat their effects as a warning.
     const isNews = (/** @type {string} */ text) => effects.every((effect) => effect.text !== text);
-    const warnings = notices.filter(({ level, code, text }) => level === "warning" && code !== "obstacle" && isNews(text));
+    const warnings = notices.filter(({ level, code, text }) => level === "warning" && code !== "obstacle" && isNews(text))
+        .filter(({ code }) => ownWarnings !== true && ownWarnings !== code);
     const asked = effects.filter((effect) => effect.asked);
     const remarks = dryRun.notices("understood", "not-computed", "truncated");
     return [
         sideEffectsView(effects.filter((effect) => !effect.asked)),
-        warnings.length > 0 && !ownWarnings && alertBox("warning", "Before you go on", lines(warnings)),
+        warnings.length > 0 && alertBox("warning", "Before you go on", lines(warnings)),
         dryRun.notices("loss").length > 0 && h("div.dialog-loss", {}, lines(dryRun.notices("loss"))),
         asked.length > 0 && h("div.dialog-asked.muted", {}, h("span", {}, "As asked:"),
             h("ul.effects", {}, asked.map(({ kind, text }) => h("li", { "data-kind": kind }, prose(text))))),

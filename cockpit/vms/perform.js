@@ -93,7 +93,7 @@ export function perform(whole, vm, initial = {}, about = vm) {
         of: initial,
         source,
         subjects: [...vm ? [sameVms([vm])] : [], ...part ? [part] : []],
-        ownWarnings: action.command === "backups restore",
+        ownWarnings: action.command === "backups restore" && "restore-warning",
         body: (values, present, dryRun) => [
             text && h("p", {}, text),
             formView((asChosen(values).fields ?? []).map(forThisVm), present, values),
