@@ -112,8 +112,8 @@ static enum hv_rc check_names(struct call *c, const Hv__JoinHost *h)
 				  "the host's name or addresses are malformed");
 }
 
-/* The log entry that ties the token to this host's key. */
-static enum hv_rc join(struct call *c, const Hv__JoinHost *h)
+/* The log entry that ties the token to this host's key. The caller frees *ret_warning. */
+static enum hv_rc join(struct call *c, const Hv__JoinHost *h, char **ret_warning)
 {
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
@@ -142,6 +142,9 @@ static enum hv_rc join(struct call *c, const Hv__JoinHost *h)
 	rc = call_ask(c, &request, COMMIT_MS, &r);
 	if (rc == HV_OK)
 		server_knows_caller();
+	*ret_warning = hv_xstrdup(rc == HV_OK && r->body_case == HV__CONTROL_RESPONSE__BODY_COMMAND
+				      ? r->command->warning
+				      : "");
 	return rc;
 }
 
@@ -246,7 +249,7 @@ static void describe_device(const Hv__FenceDeviceInfo *d, char ret[HV_TEXT_MAX])
 }
 
 /* The answer to a dry run: the fence devices of the node that is replaced. */
-static enum hv_rc send_devices(struct call *c, const Hv__JoinHost *h)
+static enum hv_rc send_devices(struct call *c, const Hv__JoinHost *h, char *warning)
 {
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
 	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
@@ -266,6 +269,7 @@ static enum hv_rc send_devices(struct call *c, const Hv__JoinHost *h)
 		rc = call_ask(c, &request, ASK_MS, &r);
 	if (rc != HV_OK || !r->node_show)
 		return rc;
+	answer.warning = warning;
 	answer.bmcs = bmcs;
 	answer.other_devices = others;
 	for (size_t i = 0; i < r->node_show->n_fence && i < HV_MAX_FENCE_DEVICES; i++) {
@@ -282,6 +286,7 @@ static enum hv_rc send_devices(struct call *c, const Hv__JoinHost *h)
 enum hv_rc admit_host(struct call *c, const Hv__JoinHost *h)
 {
 	_cleanup_datum_ gnutls_datum_t key = {0};
+	_cleanup_free_ char *warning = NULL;
 	enum hv_rc rc = check_names(c, h);
 
 	if (rc == HV_OK)
@@ -289,9 +294,9 @@ enum hv_rc admit_host(struct call *c, const Hv__JoinHost *h)
 	if (rc == HV_OK)
 		rc = check_host(c, h);
 	if (rc == HV_OK)
-		rc = join(c, h);
+		rc = join(c, h, &warning);
 	if (rc == HV_OK && h->dry_run)
-		return send_devices(c, h);
+		return send_devices(c, h, warning);
 	if (rc == HV_OK)
 		rc = await_list(c, h);
 	return rc == HV_OK ? send_keys(c, h) : rc;

@@ -2,6 +2,7 @@
 #include "cli/members/replace_offer.h"
 
 #include "cli/members/setting_up.h"
+#include "cli/output/notice.h"
 #include "cli/parse/values.h"
 
 #include <string.h>
@@ -47,6 +48,8 @@ enum hv_rc replace_offer(struct cli *cli, const Hv__JoinResponse *r, bool *ret_k
 		setup_line(cli, "old BMC", "%s: dropped", r->bmcs[i]);
 	for (size_t i = 0; i < r->n_other_devices; i++)
 		setup_line(cli, "fence device", "%s: %s", r->other_devices[i], fate);
+	if (*r->warning)
+		cli_notice(cli, NOTICE_COMMAND_WARNING, "%s", r->warning);
 	if (r->n_other_devices && !choice)
 		return ask_keep(cli, r->other_devices[0], ret_keep_devices);
 	*ret_keep_devices = keep;

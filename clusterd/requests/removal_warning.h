@@ -8,7 +8,7 @@
 
 #include "resource/state/cluster.h"
 
-/* NULL: no VM has its current disks on that host. The caller frees. */
+/* NULL: no VM has its current disks or its replica on that host. The caller frees. */
 char *removal_warning(const struct cluster *c, const char *host);
 
 #endif

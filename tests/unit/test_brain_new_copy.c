@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* How a VM with a copy on a host stays protected: new copies, rescues, room, fencing time, last rounds. */
+#include "clusterd/requests/removal_warning.h"
 #include "resource/forecast/zone_loss.h"
 #include "resource/placement/proof_time.h"
 #include "resource/state/level.h"
@@ -203,6 +204,16 @@ Test(new_copy, a_removed_host_is_replaced_at_once)
 	list_spreads(w, 2);
 	tick(w, 1);
 	cr_assert(vm_copy_host(DB) == 2 && !DB->copy->former.host);
+}
+
+Test(new_copy, the_removal_of_a_host_names_the_replicas_there)
+{
+	_cleanup_free_ char *warning = NULL;
+
+	replicate("db", 0);
+	warning = removal_warning(w->c, "host2");
+	cr_assert(warning && strstr(warning, "host2 has the replicas of db:"), "%s", warning);
+	cr_assert_null(removal_warning(w->c, "host3"));
 }
 
 Test(new_copy, no_vm_waits_for_a_host_that_was_removed)
