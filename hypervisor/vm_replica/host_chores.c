@@ -95,8 +95,10 @@ static void clear_way(const Hv__ReplicaDuty *duty, const struct host_file *f)
 		   : hv_xasprintf("%s.found-%llu", f->own, (unsigned long long)duty->term);
 	size_t len = strlen(kept_because);
 
-	if (file_exists(f->copy))
+	if (file_exists(f->copy)) {
+		host_rebase_overlays(f->own, aside);
 		host_move(f->own, aside, duty->uuid);
+	}
 	if (!is_vms && file_exists(aside))
 		snprintf(kept_because + len, sizeof(kept_because) - len, "%s%s",
 			 len ? ", " : "what was in the way of the VM's files is now ", aside);

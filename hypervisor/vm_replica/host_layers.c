@@ -357,6 +357,27 @@ char *host_set_aside(const Hv__ReplicaDuty *duty, const struct host_files *files
 	return problem;
 }
 
+void host_rebase_overlays(const char *from, const char *to)
+{
+	_cleanup_free_ char *folder = path_parent(from);
+	_cleanup_closedir_ DIR *dir = file_exists(from) ? opendir(folder) : NULL;
+
+	for (const struct dirent *e; dir && (e = readdir(dir));) {
+		_cleanup_free_ char *path = path_join(folder, e->d_name), *base = NULL, *why = NULL;
+		struct header h;
+		struct stat st;
+
+		if (!text_ends(path, ".qcow2") || lstat(path, &st) != 0 || !S_ISREG(st.st_mode))
+			continue;
+		h = header_of(path);
+		base = h.base;
+		if (base && strcmp(base, from) == 0)
+			program_run(qemu_img_rebase(path, to, h.base_format, true),
+				    QEMU_IMG_QUICK_MS, &why);
+		progress_beat();
+	}
+}
+
 /* ---- the definition after a failover */
 
 bool host_forget_bases(xmlDocPtr doc, const struct host_files *files)

@@ -26,6 +26,11 @@ void host_turn_layers(const Hv__ReplicaDuty *duty, const struct host_files *file
  * Returns what the administrator should know (malloc'ed), or NULL.
  */
 char *host_set_aside(const Hv__ReplicaDuty *duty, const struct host_files *files);
+/*
+ * Before a file makes way for a VM's disk: the overlays beside it get its new path, or they would lie on
+ * that disk. One that cannot be changed does not hold up the failover.
+ */
+void host_rebase_overlays(const char *from, const char *to);
 /* Takes the bases of the installed disks out of the definition. Returns whether it named any. */
 bool host_forget_bases(xmlDocPtr doc, const struct host_files *files);
 
