@@ -112,7 +112,7 @@ static enum hv_rc check_names(struct call *c, const Hv__JoinHost *h)
 				  "the host's name or addresses are malformed");
 }
 
-/* The log entry that ties the token to this host's key. The caller frees *ret_warning. */
+/* The log entry that ties the token to this host's key. `ret_warning` may be NULL; the caller frees it. */
 static enum hv_rc join(struct call *c, const Hv__JoinHost *h, char **ret_warning)
 {
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
@@ -142,9 +142,11 @@ static enum hv_rc join(struct call *c, const Hv__JoinHost *h, char **ret_warning
 	rc = call_ask(c, &request, COMMIT_MS, &r);
 	if (rc == HV_OK)
 		server_knows_caller();
-	*ret_warning = hv_xstrdup(rc == HV_OK && r->body_case == HV__CONTROL_RESPONSE__BODY_COMMAND
-				      ? r->command->warning
-				      : "");
+	if (ret_warning)
+		*ret_warning =
+		    hv_xstrdup(rc == HV_OK && r->body_case == HV__CONTROL_RESPONSE__BODY_COMMAND
+				   ? r->command->warning
+				   : "");
 	return rc;
 }
 
@@ -167,7 +169,7 @@ static int is_listed(struct call *c, const Hv__JoinHost *h, char **ret_waits_for
 		if (strcmp(ring->change, "leave") == 0)
 			return 0;
 		c->removing = false;
-		return join(c, h) == HV_OK ? 0 : -1;
+		return join(c, h, NULL) == HV_OK ? 0 : -1;
 	}
 	if (strcmp(ring->node, h->name) != 0) {
 		call_refuse(c, HV_REFUSED, "the same command again",
