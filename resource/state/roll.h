@@ -65,7 +65,7 @@ struct roll_turn {
 	/* the host before its update, as it has to be again */
 	uint32_t storages_lacking;
 	bool had_watchdog;
-	uint16_t unfit_limit; /* it could not start fewer VMs than this; 0: not counted */
+	uint32_t unfit_limit; /* it could not start fewer VMs than this; 0: not counted */
 };
 
 #define DRILL_VMS_MAX 16 /* their definitions fit in one event */

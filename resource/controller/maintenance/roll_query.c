@@ -114,7 +114,7 @@ void roll_note_health(struct cluster *c, const struct node *n)
 
 	t->storages_lacking = storages_lacking(c, n);
 	t->unfit_limit = gate_open(c, GATE_ROLL_FITNESS);
-	for (size_t i = 0; t->unfit_limit && t->unfit_limit < UINT16_MAX && i < c->vms.count; i++) {
+	for (size_t i = 0; t->unfit_limit && i < c->vms.count; i++) {
 		const char *verdict = vm_verdict(c->vms.items[i], n);
 
 		/* One that is not checked yet may have been unfit all along. */
