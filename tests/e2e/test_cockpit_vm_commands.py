@@ -76,7 +76,7 @@ def test_options(offered, helps):
         options -= {option for option, meaning in lines if meaning.strip().removeprefix("TAG").strip().startswith(SELECTORS)}
         options -= FOR_APPLY - args
         options -= {"--off-elsewhere"} - args  # another spelling of --off
-        options -= {"--yes"} - args  # a dialog gets a box for it when a refusal names it
+        options -= {"--yes", "--ignore-images"} - args  # a dialog gets a box for these when a refusal names them
         options -= {"--host"} if "host" in args else set()  # the page starts the new VM there itself
         assert {arg for arg in args if arg.startswith("--")} == options, command
 
