@@ -211,9 +211,9 @@ Test(new_copy, the_removal_of_a_host_names_the_replicas_there)
 	_cleanup_free_ char *warning = NULL;
 
 	replicate("db", 0);
-	warning = removal_warning(w->c, "host2");
-	cr_assert(warning && strstr(warning, "host2 has the replicas of db:"), "%s", warning);
-	cr_assert_null(removal_warning(w->c, "host3"));
+	warning = removal_warning(w->c, "host3");
+	cr_assert(warning && strstr(warning, "host3 has the replicas of db:"), "%s", warning);
+	cr_assert_null(removal_warning(w->c, "host2"));
 }
 
 Test(new_copy, no_vm_waits_for_a_host_that_was_removed)
