@@ -13,12 +13,6 @@ BOUNDED = {
     r"(bytes|files) /var/log/libvirt/qemu": "libvirt's, which keeps the log of a removed VM",
     r"(bytes|files) /srv/vms/backups/0{8}-": "the configuration's last 10 versions, and one of each day",
 }
-# These fill a pool, and may grow only up to its size.
-POOLS = {
-    r"anon_kib lun-server": (40 << 10, "it begins with 16 MiB, and keeps ten buffers of 2 MiB"),
-    r"maps lun-server": (200, "the stacks of 16 idle threads, and those buffers"),
-    r"files /srv/vms/backups/": (320, "a repository keeps up to 256 empty folders for packs"),
-}
 # A smaller rise is noise, and so is one of 2 for other kinds. SQLite's caches and the log's last entries fill memory slowly.
 NOISE = {"anon_kib": 4096, "bytes": 16384, "objects": 200}
 
@@ -34,9 +28,6 @@ def growing(samples: list[dict[str, int]]) -> list[str]:
         if min(third - second, last - third) <= noise / 4 or last - second <= noise:
             continue
         limit = next((why for pattern, why in BOUNDED.items() if re.search(pattern, key)), None)
-        for pattern, (size_of_pool, why) in POOLS.items():
-            if not limit and re.search(pattern, key) and samples[-1][key] <= size_of_pool:
-                limit = why
         if limit:
             print(f"bounded: {key}: {second}, {third}, {last} ({limit})")
         else:
