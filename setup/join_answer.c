@@ -96,11 +96,8 @@ static enum hv_rc send_ring(struct call *c)
 {
 	enum hv_rc rc = send_text(c, COROSYNC_CONF, &c->response.corosync_conf);
 	_cleanup_(ring_conf_done) struct ring_conf conf = {0};
-	_cleanup_datum_ gnutls_datum_t text = {0};
-	_cleanup_free_ char *why = NULL;
 
-	if (rc == HV_NOT_FOUND && call_read_text(c, COROSYNC_CONF, &text) == HV_OK &&
-	    ring_conf_read((const char *)text.data, &conf, &why) == HV_OK)
+	if (rc == HV_NOT_FOUND && call_read_conf(c, &conf) == HV_OK)
 		c->response.list_version = conf.version;
 	return rc;
 }

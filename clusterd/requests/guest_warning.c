@@ -11,7 +11,7 @@
 /* No parse: these warnings look at all VMs, in the main loop. */
 static bool definition_has(const struct vm *vm, const char *text)
 {
-	return memmem(vm->xml->data, vm->xml->len, text, strlen(text));
+	return vm->xml && memmem(vm->xml->data, vm->xml->len, text, strlen(text));
 }
 
 static void warn_of_server(const struct cluster *c, const struct node *n, struct command_plan *plan)
