@@ -307,7 +307,7 @@ void rest_answer_text(struct call *call, const char *const *words, const char *t
 
 /* ---- /v1/run */
 
-/* Other routes take it so. Here it would be ignored, and the command carried out. */
+/* Other routes take the parameter dry_run. Ignoring it here would carry the command out. */
 static bool asks_for_dry_run(const json_t *parameters)
 {
 	const json_t *given = json_object_get(parameters, "dry_run");

@@ -154,7 +154,7 @@ static enum hv_rc keep_seeded(struct wishing *w, const struct vm_nic *nic,
 	return HV_OK;
 }
 
-/* It takes the address of its former network along: in its memory, or in its seed. */
+/* The guest takes the address of its former network along: in its memory, or in its seed. */
 static bool brings_address(const struct wishing *w, const struct vm_nic *nic, const char *xml)
 {
 	return strcmp(vm_nics_find(w->present_nics, nic->mac)->bridge, nic->bridge) != 0 &&

@@ -110,7 +110,7 @@ static const char *bridge_of(xmlNodePtr nic)
 	return tree_get(nic, "source", "bridge");
 }
 
-/* What the guest is told at its start (hypervisor/network/private_nic.c); "": nothing. The caller frees. */
+/* The MTU that the guest gets at its start (hypervisor/network/private_nic.c); "": none. The caller frees. */
 static char *told_mtu(const struct cluster *c, xmlNodePtr nic)
 {
 	const struct network *net = cluster_network_on(c, bridge_of(nic));

@@ -15,7 +15,7 @@
 
 /* It is BLOCKED. Begins what can be begun; called again whenever something has become free. */
 void preempt_for(struct cluster *c, struct vm *vm);
-/* It is BLOCKED. Are VMs leaving the host that it has claimed? */
+/* The VM is BLOCKED. Are others leaving the host that it has claimed? */
 bool preempt_makes_room(const struct cluster *c, const struct vm *vm);
 
 #endif

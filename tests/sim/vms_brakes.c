@@ -332,7 +332,7 @@ static void check_test(struct mind *m, uint64_t index, const struct operation *o
 	*t = (struct tester){op->node, set};
 }
 
-/* It goes on from a good test that was asked for, out of turn, and only where the latest one failed. */
+/* A fence test out of turn may run only on a host whose latest test has failed. */
 static void check_test_again(struct mind *m, uint64_t index, const struct operation *op)
 {
 	const struct node *n = cluster_node(m->c, op->victim);

@@ -483,7 +483,7 @@ static bool advance(struct cluster *c)
 	const struct roll_host *h = roll_current(r);
 	struct node *n = node_get(c, h->node);
 	enum roll_phase phase = r->phase;
-	/* The same update would leave no host that can start it. */
+	/* Updating the next host too might leave none that can start that VM. */
 	_cleanup_free_ char *failed =
 	    r->turn.unsure || r->turn.updated ? NULL : roll_failed_start(c);
 

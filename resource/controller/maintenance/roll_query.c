@@ -117,7 +117,7 @@ void roll_note_health(struct cluster *c, const struct node *n)
 	for (size_t i = 0; t->unfit_limit && i < c->vms.count; i++) {
 		const char *verdict = vm_verdict(c->vms.items[i], n);
 
-		/* One that is not checked yet may have been unfit all along. */
+		/* A VM that is not checked yet may have been unfit all along. */
 		t->unfit_limit += tells_fitness(c, c->vms.items[i]) && (!verdict || *verdict);
 	}
 }
