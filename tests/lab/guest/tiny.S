@@ -27,9 +27,10 @@
         .set    FULL,           1
         .endif
 
-        /* Variables, in the first 64 KiB of memory, above the interrupt table. */
+        /* The interrupt table, the boot's number and the stack share the first page of memory.
+           The count of beats is in %ebp: see `beat`. */
         .set    boot_id,        0x500
-        .set    beats,          0x504
+        .set    STACK,          0x1000
 
 _start:
         cli
@@ -38,8 +39,8 @@ _start:
         movw    %ax, %ds
         movw    %ax, %es
         movw    %ax, %ss
-        movw    $0x7000, %sp
-        movl    $0, beats
+        movw    $STACK, %sp
+        xorl    %ebp, %ebp
 
         /* Every interrupt does nothing but wake us, see `tick`. */
         xorw    %di, %di
@@ -113,7 +114,10 @@ _start:
         call    fill
         .endif
 
+/* QEMU's emulation before 9.0 misses writes during a live migration if the page stays in its TLB.
+   A count in memory would then arrive too small, and the guest would seem to have run twice. */
 beat:
+        invlpg  boot_id
         .ifdef  BUSY
         call    fill                            /* busy.rom does so twice a second */
         .endif
@@ -123,21 +127,21 @@ beat:
         call    put_hex
         movw    $text_up, %si
         call    put_text
-        movl    beats, %eax
+        movl    %ebp, %eax
         shrl    $1, %eax
         call    put_number
         movw    $text_whole, %si
-        testb   $1, beats
+        testw   $1, %bp
         jz      1f
         movw    $text_half, %si
 1:      call    put_text
         movw    $text_count, %si
         call    put_text
-        movl    beats, %eax
+        movl    %ebp, %eax
         call    put_number
         movw    $text_end, %si
         call    put_text
-        incl    beats
+        incl    %ebp
 
         movb    $0x0c, %al                      /* reading register C allows the next tick */
         call    rtc_read
