@@ -177,13 +177,17 @@ class Demo:
         self.hv("host", "list")
 
     def add_busy_guest(self, host: str) -> None:
-        self.tell.say("""A fourth guest, cache, rewrites all its memory twice a second, which is faster than migrations may send here.
+        """Only this guest meets the slow line, on which QEMU before 9.0 can damage an emulated Linux."""
+        self.tell.say("""A fourth guest, cache, rewrites all its memory twice a second, which is faster than its migration may send.
             The cluster lets its pause grow until it arrives, and throttles it meanwhile if that takes long.""")
         self.hv("vm", "add", *self.lab.mkguest("cache", options=["--busy", "--mem", "32"]), "--stopped")
         self.hv("vm", "set", "cache", "max_pause_ms=10000")
-        self.hv("vm", "start", "cache", host, "--wait")
+        self.hv("vm", "start", "cache", self.cluster.host, "--wait")
         self.hv("settings", "set", "migration_bandwidth", "24M")
         wait_until(lambda: self.lab.beats("cache"), PATIENCE, "a heartbeat of cache")
+        self.hv("vm", "migrate", "cache", "--to", host, "--wait")
+        self.hv("vm", "history", "cache")
+        self.hv("settings", "set", "migration_bandwidth", "off")
 
     def drained(self):
         where = self.cluster.vms()
@@ -204,8 +208,6 @@ class Demo:
         now = self.lab.guests()
         for name in load[host]:
             self.judge_moved(name, host, before[name], now.get(name, []))
-        self.hv("vm", "history", "cache")
-        self.hv("settings", "set", "migration_bandwidth", "off")
         self.tell.say("Maintenance is over: the VMs come home the same way.")
         self.hv("host", "resume", host)
         self.came_home(load[host], host)
