@@ -77,6 +77,10 @@ def test_one_host_is_forced_although_its_witness_is_gone_too(lab):
         wait_until(lambda: "Expected votes: 3 Highest expected: 3 Total votes: 3" in votes(host), 90, "the witness counts again")
     cluster.wait_node("host2", "online")
     force()
+    # The removal reloads corosync.conf, which must not give the absent witness its vote back.
+    cluster.run("host", "remove", "host2", "--yes", "--wait")
+    cluster.wait_settled()
+    assert "Quorate: Yes" in votes("host1") and lab.guests() == {"web1": ["host1"]}
 
 
 @pytest.mark.witness
