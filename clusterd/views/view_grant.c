@@ -6,6 +6,7 @@
 #include "resource/controller/access/admin_grant.h"
 #include "resource/controller/calendar.h"
 #include "resource/state/login.h"
+#include "resource/state/login_user.h"
 #include "resource/state/rights.h"
 
 /* A tab sorts before any character of a name, so ids are in the order of grant_compare(). */
@@ -82,10 +83,25 @@ static struct access_token login_of(const struct cluster *c, const Hv__AccessExp
 	    .source = who.source, .user = *name, .groups = req->groups, .n_groups = req->n_groups};
 }
 
+/* Why the grants are of no use, or NULL. */
+static const char *why_locked_out(const struct view *v, const struct access_token *token)
+{
+	const struct login_user *user;
+
+	if (!token->user)
+		return access_token_expired(token, calendar_date_ms(v->c, v->now_us))
+			   ? "the token has expired"
+			   : NULL;
+	user =
+	    token->source == SOURCE_LOCAL ? login_user_find(cluster_api(v->c), token->user) : NULL;
+	return user && user->disabled ? "the user is disabled" : NULL;
+}
+
 static void explain(const struct view *v, const struct access_token *token, const char *uuid,
 		    Hv__AccessExplainResponse *e)
 {
 	const struct project *p = project_of_uuid(v->c, uuid);
+	const char *locked_out = why_locked_out(v, token);
 	struct view_budget budget = {.left = VIEW_BYTES / 3};
 	_cleanup_rights_ struct rights rights = {0};
 
@@ -103,8 +119,8 @@ static void explain(const struct view *v, const struct access_token *token, cons
 	if (rights_offer_template(&rights, cluster_vm(v->c, uuid)))
 		message_set(&e->remark,
 			    "a project that he owns lists this template, so he may clone it");
-	if (!token->user && access_token_expired(token, calendar_date_ms(v->c, v->now_us))) {
-		message_set(&e->remark, "the token has expired");
+	if (locked_out) {
+		message_set(&e->remark, locked_out);
 		message_set(&e->role, role_name(NO_ROLE));
 	}
 }

@@ -122,6 +122,11 @@ def test_an_owners_vm_from_its_clone_to_its_restore(estate):
     explained = estate.cluster.json("access", "explain", "token:ann", "a")
     assert explained["grants"][0]["project"] == "red" and "vm restore" in explained["allowed"] and "vm edit" not in explained["allowed"]
     assert estate.cluster.json("access", "explain", "token:ann", FOREIGN)["allowed"] == []
+    estate.run("access user add carl --role owner --project red")
+    assert estate.cluster.json("access", "explain", "local:carl", "a")["allowed"] == explained["allowed"]
+    estate.run("access user set carl --disable")
+    disabled = estate.cluster.json("access", "explain", "local:carl", "a")
+    assert (disabled["role"], disabled["allowed"], disabled["remark"]) == ("none", [], "the user is disabled")
 
 
 VALUES = {"HOST": "host1", "STORAGE": "new", "NETWORK": "lan", "IMAGE": "new:tools.iso", "TAG": "web", "DISK": "vda", "NIC": "1",
