@@ -17,6 +17,8 @@ SURVIVORS = "host1", "host2"
 NO_SERVICES = {"qemu-system-x86", "supervise", "rc", "tini", "sleep", "nsenter", "hvcluster", "enter", "sh", "bash"}
 FOLDERS = {"/var/lib": 2, "/var/log": 2, "/var/cache": 1, "/var/tmp": 0, "/tmp": 0, "/run": 2, "/dev/shm": 0, "/etc/libvirt": 1,
            "/etc/hvcluster": 0}
+# A repository spreads its packs over 256 folders. Each is made for its first pack, and stays. The packs in them do count.
+PACK_FOLDER = re.compile(r"/[0-9a-f-]{36}/data/[0-9a-f]{2}$")
 LISTS = {"domains": "virsh -q list --all --name", "secrets": "virsh -q secret-list", "links": "ip -o link",
          "nft_items": "nft list ruleset | tr , '\\n'", "neighbours": "bridge fdb", "mounts": "cat /proc/mounts"}
 
@@ -51,7 +53,8 @@ def folder_sizes(top: Path, title: str, depth: int) -> Sample:
         if folder == str(top):
             below[:] = [name for name in below if name != "lab"]
             files = [name for name in files if title != "/srv/vms" or not name.endswith(".log")]
-        for name in below + files:
+        counted = [name for name in below if not PACK_FOLDER.search(f"{folder}/{name}")]
+        for name in counted + files:
             key = re.sub(r"log\.db.*", "log.db", "/".join([title, *Path(folder, name).relative_to(top).parts[:depth]]))
             try:
                 sums[f"bytes {key}"] += os.lstat(Path(folder, name)).st_size if name in files else 0
