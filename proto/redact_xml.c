@@ -11,7 +11,7 @@
 #define NAME_SIZE 64
 #define GUESS_LEAST 24
 
-/* The query of a URL and an entry of fw_cfg are guesses: often they are a number, or a VM's name. */
+/* A URL's query, an entry of fw_cfg and an OEM string are guesses: often they are a number, or a VM's name. */
 enum secrecy { PLAIN, GUESSED, CERTAIN };
 
 /* An attribute's value or an element's text, with its references to ASCII characters resolved. */
@@ -215,6 +215,7 @@ static enum secrecy secrecy_of(bool certain, bool guessed)
 static char *redact_tag(char *at, char *end, struct secrets *found, enum secrecy *ret_secret)
 {
 	char element[NAME_SIZE], named[NAME_SIZE] = "", *value = NULL, *value_end = NULL;
+	bool for_guest;
 
 	copy_name(at, seek(at, end, "/<>" BLANKS), element);
 	while (at < end && !is_in(*at, "<>")) {
@@ -237,10 +238,10 @@ static char *redact_tag(char *at, char *end, struct secrets *found, enum secrecy
 	}
 	if (value && is_secret(named)) /* <qemu:env>, <qemu:property> */
 		redact_value(value, value_end, CERTAIN, found);
-	/* An entry of fw_cfg is a guest's whole configuration. */
-	*ret_secret = at[-1] == '/' ? PLAIN
-				    : secrecy_of(is_secret(element) || is_secret(named),
-						 text_starts(named, "opt/"));
+	/* An entry of fw_cfg is a guest's whole configuration. One without a name is an OEM string, as for systemd's credentials. */
+	for_guest = text_starts(named, "opt/") || (strcmp(element, "entry") == 0 && !*named);
+	*ret_secret =
+	    at[-1] == '/' ? PLAIN : secrecy_of(is_secret(element) || is_secret(named), for_guest);
 	return at + begins(at, end, ">");
 }
 

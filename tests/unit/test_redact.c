@@ -33,6 +33,7 @@ static const char *const guesses[] = {
 	"<q:arg value='https://server/a?Sesame'/>",
 	"<entry name='opt/com.coreos/config'>Sesame</entry>",
 	"<q:arg value='name=opt/host,string=Sesame'/>",
+	"<oemStrings><entry>Sesame</entry></oemStrings>",
 };
 /* clang-format on */
 
