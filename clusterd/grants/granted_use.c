@@ -154,5 +154,7 @@ struct answer granted_revert(const struct cluster *c, const struct vm *vm, const
 		if (!may_have_interface(&u, n))
 			return answer_no(HV_REFUSED, GRANTED_HINT, UNLISTED_NETWORK_RETURNS,
 					 device_key(n));
+	if (host_use_opens_screen(present, doc))
+		return answer_no(HV_REFUSED, GRANTED_HINT, "the VM would get back " FORMER_SCREEN);
 	return answer_ok(0);
 }

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/definition/host_use.h"
 
+#include "proto/tags.h"
+
+#include <string.h>
+
 /* A pty, or a socket on which QEMU listens, leads to nothing else on the host. */
 static bool uses_host(xmlNodePtr n)
 {
@@ -44,6 +48,47 @@ const char *host_use_bridge(xmlNodePtr nic)
 		   : "";
 }
 
+/* The address or libvirt network of a screen's TCP port. NULL: it has no such port. */
+static const char *screen_address(xmlNodePtr screen)
+{
+	const char *const places[] = {tree_get(screen, "listen", "network"),
+				      tree_get(screen, "listen", "address"),
+				      tree_get(screen, NULL, "listen")};
+
+	if (!tags_have("vnc,spice,rdp", tree_get(screen, NULL, "type")) ||
+	    tags_have("socket,none", tree_get(screen, "listen", "type")) ||
+	    *tree_get(screen, NULL, "socket"))
+		return NULL;
+	for (size_t i = 0; i < ARRAY_SIZE(places); i++)
+		if (*places[i])
+			return places[i];
+	return "127.0.0.1";
+}
+
+static bool keeps(xmlNodePtr allowed, xmlNodePtr screen, const char *attribute)
+{
+	const char *value = tree_get(allowed, NULL, attribute);
+
+	return !*value || tree_is(screen, NULL, attribute, value);
+}
+
+static bool is_as_open(xmlDocPtr model, xmlNodePtr screen)
+{
+	TREE_NAMED (n, tree_section(model, "devices"), "graphics")
+		if (screen_address(n) && strcmp(screen_address(n), screen_address(screen)) == 0 &&
+		    keeps(n, screen, "passwd") && keeps(n, screen, "passwdValidTo"))
+			return true;
+	return false;
+}
+
+bool host_use_opens_screen(xmlDocPtr model, xmlDocPtr doc)
+{
+	TREE_NAMED (n, tree_section(doc, "devices"), "graphics")
+		if (model && screen_address(n) && !is_as_open(model, n))
+			return true;
+	return false;
+}
+
 static bool has_section(xmlDocPtr doc, xmlNodePtr section)
 {
 	TREE_EACH (n, xmlDocGetRootElement(doc))
@@ -61,6 +106,8 @@ char *host_use_added(xmlDocPtr model, xmlDocPtr doc)
 		if (!tree_is_element(n, "disk") && !tree_is_element(n, "interface") &&
 		    uses_host(n) && !host_use_in_model(model, n))
 			return hv_xasprintf("a device of the host (%s)", (const char *)n->name);
+	if (host_use_opens_screen(model, doc))
+		return hv_xstrdup(FORMER_SCREEN);
 	for (size_t i = 0; i < ARRAY_SIZE(boot_files); i++)
 		if (tree_child(os, boot_files[i]) &&
 		    !tree_child_equal(os, tree_section(model, "os"), boot_files[i]))

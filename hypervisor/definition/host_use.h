@@ -14,6 +14,9 @@
 bool host_use_in_model(xmlDocPtr model, xmlNodePtr device);
 /* The bridge of an <interface> such as a named network gives it, borrowed; else "". */
 const char *host_use_bridge(xmlNodePtr nic);
+/* Has `doc` a screen on a TCP port that the model has closed, moved, or given another password? False without a model. */
+bool host_use_opens_screen(xmlDocPtr model, xmlDocPtr doc);
+#define FORMER_SCREEN "a screen on the network with a former address or password"
 /* Names what only `doc` uses, such as "options for QEMU" (malloc'ed); or NULL. Interfaces do not count. */
 char *host_use_added(xmlDocPtr model, xmlDocPtr doc);
 

@@ -16,6 +16,8 @@
 #define NIC(bridge, more)                                                                          \
 	"<interface type='bridge'><source bridge='" bridge "'/>" more "</interface>"
 #define USB(id) "<hostdev type='usb'><source><vendor id='" id "'/></source></hostdev>"
+#define VNC(attributes, listen) "<graphics type='vnc' " attributes ">" listen "</graphics>"
+#define ANYWHERE "<listen type='address' address='0.0.0.0'/>"
 #define DOMAIN(vda) "<domain><devices>" DISK("vda", vda, "") "%s</devices></domain>"
 
 static const struct {
@@ -30,6 +32,17 @@ static const struct {
     {"", "<interface type='user'/>", "network"},
     {USB("1"), USB("2"), "hostdev"},
     {"", "<serial type='dev'><source path='/dev/ttyS0'/></serial>", "serial"},
+    {VNC("passwd='a'", ""), VNC("", ""), "screen"},
+    {VNC("passwd='a'", ""), VNC("passwd='b'", ""), "screen"},
+    {VNC("passwd='a' passwdValidTo='2020'", ""), VNC("passwd='a'", ""), "screen"},
+    {VNC("", ""), VNC("", ANYWHERE), "screen"},
+    {VNC("", "<listen type='socket'/>"), VNC("", ""), "screen"},
+    {"", VNC("listen='::'", ""), "screen"},
+    {VNC("passwd='a'", ANYWHERE), VNC("passwd='a' port='5901' listen='0.0.0.0'", ""), NULL},
+    {VNC("", ""), VNC("passwd='a' listen='127.0.0.1'", ""), NULL},
+    {VNC("passwd='a'", ANYWHERE), VNC("", "<listen type='none'/>"), NULL},
+    {"", VNC("socket='/run/a'", ""), NULL},
+    {"", "<graphics type='egl-headless'/>", NULL},
     {"", CD("/one/a.iso"), NULL},
     {"", CD("/all/sub/b.iso"), NULL},
     {"", CD("/one/b.iso"), "medium"},
