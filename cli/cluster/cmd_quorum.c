@@ -207,8 +207,8 @@ static enum hv_rc send_force(struct cli *cli, char **off, size_t n)
 	else
 		out_printf(
 		    &cli->out, PLAIN,
-		    "The cluster goes on. Remove each host that is gone for good: hvcluster host "
-		    "remove HOST\n"
+		    "The cluster goes on. Remove the hosts that are gone for good, all at once: "
+		    "hvcluster host remove HOST...\n"
 		    "Should they come back: switch them on one by one, each when the one before "
 		    "is online. Enough of them that see each\n"
 		    "other before they see this part go on with what they knew, and "

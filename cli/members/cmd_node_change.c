@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* hvcluster host remove, host set: changes of corosync's node list that a member asks for. */
+#include "base/text.h"
 #include "cli/cli.h"
 #include "cli/output/notice.h"
 #include "cli/host/zones.h"
@@ -37,6 +38,8 @@ static void warn_of_keys(struct cli *cli, const char *host)
 enum hv_rc cmd_node_remove(struct cli *cli)
 {
 	_cleanup_response_ Hv__ControlResponse *response = NULL;
+	_cleanup_buffer_ struct buffer names = {0}, subject = {0};
+	_cleanup_free_ char *look = hv_xasprintf("hvcluster host show %s", cli->args[0]);
 	Hv__Command command = HV__COMMAND__INIT;
 	Hv__NodeRemove removal = HV__NODE_REMOVE__INIT;
 	enum hv_rc rc = cli_ask_node(cli, &response);
@@ -48,12 +51,21 @@ enum hv_rc cmd_node_remove(struct cli *cli)
 				"%s is this host: its clusterd stops during the removal, and could "
 				"not report the result",
 				cli->args[0]);
-	removal.node = (char *)cli->args[0];
+	for (size_t i = 0; i < cli->n_args; i++) {
+		rc = cli_check_name(cli, "host", cli->args[i]);
+		if (rc != HV_OK)
+			return rc;
+		buffer_join(&names, ",", "%s", cli->args[i]);
+		buffer_join(&subject, ", ", "host %s", cli->args[i]);
+	}
+	removal.node = names.data;
 	command.body_case = HV__COMMAND__BODY_NODE_REMOVE;
 	command.node_remove = &removal;
-	rc = cli_change(cli, &command, "show", "removed from the cluster");
-	if (rc == HV_OK)
-		warn_of_keys(cli, cli->args[0]);
+	rc = cli_command(
+	    cli, &command,
+	    &(struct request_words){subject.data, "removed from the cluster", look, NULL, NULL});
+	for (size_t i = 0; rc == HV_OK && i < cli->n_args; i++)
+		warn_of_keys(cli, cli->args[i]);
 	return rc;
 }
 

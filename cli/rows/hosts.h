@@ -105,15 +105,17 @@ COMMAND("host", "power status", "HOST", "ask a host's fence devices whether it i
 	"the devices do not tell. Its answer is no proof for a failover.",
 	1, 1, OPTIONS(OPT_JSON, OPT_TIMEOUT), SENDS_COMMAND(FENCE_TEST), cmd_host_power_status, .waits = true,
 	.gentle = true, ANSWER(json_host_power))
-COMMAND("host", "remove", "HOST", "take a host out of the cluster for good",
+COMMAND("host", "remove", "HOST...", "take a host out of the cluster for good",
 	"Its VMs leave by live migration. Then it loses its vote, clusterd and corosync stop there, and every\n"
 	"other host gets a corosync.conf without it. A host that is lost must be proven off before. Run this\n"
 	"command on another host. 'hvcluster host list' shows how far it is, and 'hvcluster host resume' calls\n"
 	"it off while VMs leave.\n"
 	"A VM that cannot leave ends the removal, too. The new corosync.conf is made from that of the host where you\n"
 	"run the command. The removed host's fence devices are forgotten. A host that is no longer in corosync.conf\n"
-	"is only forgotten.",
-	1, 1, OPTIONS(ACTS), SENDS_COMMAND(NODE_REMOVE), cmd_node_remove, ANSWER(json_accepted))
+	"is only forgotten.\n"
+	"Several hosts are removed in one step, if all of them are off. That is needed after 'quorum force', because\n"
+	"the hosts that are online must be a majority of those that stay.",
+	1, HV_MAX_NODES, OPTIONS(ACTS), SENDS_COMMAND(NODE_REMOVE), cmd_node_remove, ANSWER(json_accepted))
 COMMAND("host", "replace", "HOST [ADDRESS] TOKEN", "make this new machine a member in the place of a host that is off",
 	"Run it on the new machine, with ADDRESS and TOKEN from 'hvcluster token'. HOST must be proven off. The new\n"
 	"machine may have HOST's name and addresses, and takes its place in rules. HOST's BMC is dropped; its other\n"

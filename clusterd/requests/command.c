@@ -359,7 +359,12 @@ static enum hv_rc prepare_node_address(const struct cluster *c, Hv__NodeAddress 
 static enum hv_rc prepare_node_remove(const struct cluster *c, Hv__NodeRemove *remove,
 				      struct command_plan *plan)
 {
-	command_plan_warn(plan, removal_warning(c, remove->node));
+	_cleanup_free_ char *names = hv_xstrdup(remove->node);
+
+	if (strchr(names, ',') && !gate_open(c, GATE_LEAVE_TOGETHER))
+		return command_refuse_closed(c, GATE_LEAVE_TOGETHER, plan);
+	for (char *rest = names; rest;)
+		command_plan_warn(plan, removal_warning(c, strsep(&rest, ",")));
 	return ring_text_fill(&remove->ring, plan);
 }
 

@@ -254,7 +254,10 @@
 	  "a forced new VM that fails is also cleaned up on the host that was asked")              \
 	X(NODE_LIST, 3, "adding and removing hosts while the cluster runs")                        \
 	X(REBOOT_ONLY, 19, "'roll --reboot only'")                                                 \
-	X(ROLL_FITNESS, 20, "a rolling update stops if an updated host cannot start some VMs")
+	X(ROLL_FITNESS, 20, "a rolling update stops if an updated host cannot start some VMs")     \
+	X(LEAVE_TOGETHER, 20, "removing several hosts at once")                                    \
+	X(REPLACE_ZONE, 20, "a machine that replaces a host gets its zone")                        \
+	X(ROLL_LONG_START, 20, "a rolling update waits for a start as long as that lasts")
 
 enum gate {
 	GATE_NONE, /* of what was always there */

@@ -408,3 +408,47 @@ Test(brain_node_list, an_empty_host_that_is_heard_is_not_off)
 	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
 	world_free(w);
 }
+
+/* The quorum of host1 and host2 was forced. */
+static struct world *two_of_five(void)
+{
+	struct world *w = world_new(5);
+
+	view(w, "12", "", false);
+	return w;
+}
+
+Test(brain_node_list, dead_hosts_that_are_the_majority_leave_together)
+{
+	struct world *w = two_of_five();
+
+	node_remove(w, "host5");
+	assert_refused(w, HV_REFUSED, "no quorum");
+	cr_assert_str_eq(w->hint,
+			 "if they are gone for good: hvcluster host remove host3 host4 host5");
+	node_remove(w, "host3,host5");
+	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+	list_spreads(w, 2);
+	assert_phase(w, NONE);
+	cr_assert_eq(op(w, w->op)->state, OP_DONE);
+	cr_assert_eq(cluster_node_count(w->c), 3);
+	cr_assert(node(w, 4)->listed);
+	world_free(w);
+}
+
+Test(brain_node_list, only_hosts_that_are_off_leave_together)
+{
+	struct world *w = two_of_five();
+
+	node_remove(w, "host3,host2");
+	assert_refused(w, HV_REFUSED, "'host2' is not off");
+	node_remove(w, "host3,host9");
+	assert_refused(w, HV_NOT_FOUND, "host9");
+	node_remove(w, "host3,host3");
+	assert_refused(w, HV_BAD_INPUT, "twice");
+	node_remove(w, "host3,");
+	cr_assert_eq(w->rc, HV_NOT_FOUND);
+	assert_phase(w, NONE);
+	cr_assert_not(node(w, 3)->in_transit);
+	world_free(w);
+}

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Hosts that join and leave for good: administrators' requests. list_change.h carries them out. */
+#include "base/text.h"
 #include "resource/controller/admin.h"
 #include "resource/controller/admin_device.h"
 #include "resource/controller/members/list_address.h"
@@ -11,6 +12,7 @@
 #include "resource/controller/members/quorum_device.h"
 #include "resource/placement/local_disks.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
 
 #include <stdio.h>
 
@@ -137,13 +139,26 @@ static struct answer refuse_out_of_reach(const struct node *n)
 			 n->name, node_state_name(n->state));
 }
 
+struct leavers {
+	struct node *at[HV_MAX_NODES];
+	size_t count;
+};
+
+static bool is_among(const struct leavers *leavers, const struct node *n)
+{
+	for (size_t i = 0; i < leavers->count; i++)
+		if (leavers->at[i] == n)
+			return true;
+	return false;
+}
+
 /* Of the other hosts that have a vote, more than half must be there. */
-static bool others_go_on(const struct cluster *c, const struct node *n)
+static bool others_go_on(const struct cluster *c, const struct leavers *leavers)
 {
 	uint32_t votes = 0, online = 0;
 
 	for (size_t i = 0; i < c->n_nodes; i++) {
-		if (!c->nodes[i]->configured || c->nodes[i] == n)
+		if (!c->nodes[i]->configured || is_among(leavers, c->nodes[i]))
 			continue;
 		votes += c->nodes[i]->votes;
 		online += c->nodes[i]->state == NODE_ONLINE ? c->nodes[i]->votes : 0;
@@ -151,10 +166,19 @@ static bool others_go_on(const struct cluster *c, const struct node *n)
 	return 2 * online > votes;
 }
 
-static struct answer refuse_no_quorum(const struct node *n)
+/* After `quorum force`: corosync counts the dead hosts again when it reads a list that still has them. */
+static struct answer refuse_no_quorum(const struct cluster *c, const struct node *n)
 {
+	_cleanup_buffer_ struct buffer off = {0}, hint = {0};
+
+	for (size_t i = 0; i < c->n_nodes && gate_open(c, GATE_LEAVE_TOGETHER); i++)
+		if (c->nodes[i]->configured && c->nodes[i]->state == NODE_OFFLINE)
+			buffer_join(&off, " ", "%s", c->nodes[i]->name);
+	if (n->state == NODE_OFFLINE && off.data && strchr(off.data, ' '))
+		buffer_printf(&hint, "if they are gone for good: " CMD("hvcluster host remove %s"),
+			      off.data);
 	return answer_no(
-	    HV_REFUSED, "hvcluster quorum",
+	    HV_REFUSED, hint.data ? hint.data : "hvcluster quorum",
 	    "without host " SUBJECT
 	    " the cluster would have no quorum: more than half of the other hosts must be online",
 	    n->name);
@@ -331,8 +355,7 @@ static void add_host(struct cluster *c, const char *actor, const Hv__NodeJoin *c
 	list_join(c, n, actor);
 }
 
-static struct answer may_join(const struct cluster *c, const Hv__NodeJoin *cmd,
-			      const struct node *old)
+static struct answer may_join(const struct cluster *c, const Hv__NodeJoin *cmd, struct node *old)
 {
 	const struct node *off = list_pair_member_off(c);
 	struct answer a = old ? node_replace_check(old) : answer_ok(0);
@@ -347,8 +370,8 @@ static struct answer may_join(const struct cluster *c, const Hv__NodeJoin *cmd,
 		return answer_no(HV_TRY_AGAIN, "start or remove the hosts that are off",
 				 "the quorum depends on the witness, which would withdraw its vote "
 				 "if a host joined now");
-	if (old && old->listed && !others_go_on(c, old))
-		return refuse_no_quorum(old);
+	if (old && old->listed && !others_go_on(c, &(struct leavers){{old}, 1}))
+		return refuse_no_quorum(c, old);
 	if (off && off != old)
 		return answer_no(
 		    HV_REFUSED,
@@ -515,7 +538,8 @@ static struct answer forget(struct cluster *c, struct node *n, const char *actor
 	return answer_ok(0); /* nodes_forget_gone() does the rest */
 }
 
-static struct answer may_leave(const struct cluster *c, const struct node *n)
+static struct answer may_leave(const struct cluster *c, const struct node *n,
+			       const struct leavers *all)
 {
 	const struct node *other = out_of_reach(c);
 	char hint[128];
@@ -531,8 +555,8 @@ static struct answer may_leave(const struct cluster *c, const struct node *n)
 				 "a hard rule allows only host " SUBJECT
 				 " for its VMs: change it first",
 				 n->name);
-	if (!others_go_on(c, n))
-		return refuse_no_quorum(n);
+	if (!others_go_on(c, all))
+		return refuse_no_quorum(c, n);
 	return other ? refuse_out_of_reach(other) : answer_ok(0);
 }
 
@@ -564,12 +588,57 @@ static struct answer check_local_disks(const struct cluster *c, const struct nod
 	return answer_ok(0);
 }
 
+/* `names`: "host2,host3". */
+static struct answer find_leavers(struct cluster *c, const char *names, struct leavers *ret)
+{
+	for (const char *at = names, *end = at; *end; at = end + 1) {
+		_cleanup_free_ char *name = hv_xstrndup(at, strcspn(at, ","));
+		struct node *n = node_find_name(c, name);
+
+		end = at + strlen(name);
+		if (!n)
+			return answer_no_node(name);
+		if (is_among(ret, n))
+			return answer_no(HV_BAD_INPUT, NULL, "host " SUBJECT " is named twice",
+					 name);
+		if (!n->configured)
+			return answer_no(HV_REFUSED, "remove it alone",
+					 "host " SUBJECT " is no longer in corosync.conf", name);
+		if (node_is_member(n) || n->in_ring)
+			return answer_no(
+			    HV_REFUSED, "remove it alone",
+			    "host " SUBJECT
+			    " is not off: only hosts that are off are removed together",
+			    name);
+		ret->at[ret->count++] = n;
+	}
+	return answer_ok(0);
+}
+
+static struct answer remove_together(struct cluster *c, const char *actor,
+				     const Hv__NodeRemove *cmd)
+{
+	struct leavers all = {0};
+	struct answer a = find_leavers(c, cmd->node, &all);
+
+	if (a.rc == HV_OK)
+		a = admin_list_prepare(c, cmd->ring);
+	for (size_t i = 0; a.rc == HV_OK && i < all.count; i++) {
+		a = check_local_disks(c, all.at[i]);
+		if (a.rc == HV_OK)
+			a = may_leave(c, all.at[i], &all);
+	}
+	return a.rc == HV_OK ? answer_ok(list_leave_together(c, all.at, all.count, actor)) : a;
+}
+
 struct answer admin_node_remove(struct cluster *c, const char *actor, const Hv__NodeRemove *cmd)
 {
 	struct host_list *l = &c->list;
 	struct node *n = node_find_name(c, cmd->node);
 	struct answer a;
 
+	if (!n && strchr(cmd->node, ',') && gate_open(c, GATE_LEAVE_TOGETHER))
+		return remove_together(c, actor, cmd);
 	if (!n)
 		return answer_no_node(cmd->node);
 	if (l->change == LIST_LEAVE && l->node == n->id)
@@ -582,6 +651,6 @@ struct answer admin_node_remove(struct cluster *c, const char *actor, const Hv__
 	if (a.rc == HV_OK)
 		a = take_ring(c, cmd->ring);
 	if (a.rc == HV_OK)
-		a = may_leave(c, n);
+		a = may_leave(c, n, &(struct leavers){{n}, 1});
 	return a.rc == HV_OK ? answer_ok(list_leave(c, n, actor)) : a;
 }

@@ -7,6 +7,8 @@
 #include "resource/controller/members/list_steps.h"
 #include "resource/controller/members/list_timers.h"
 #include "resource/controller/members/quorum_device.h"
+#include "resource/state/journal.h"
+#include "resource/state/level.h"
 #include "resource/state/operation.h"
 
 #define JOIN_US (600 * HV_US_PER_S) /* the new host is online by then */
@@ -116,16 +118,28 @@ static bool drain_step(struct cluster *c, struct node *n)
 	return true;
 }
 
+/* A host that has left together with the change's own one may have booted meanwhile. */
+static bool dropped_host_runs(const struct cluster *c)
+{
+	for (size_t i = 0; i < c->n_nodes && gate_open(c, GATE_LEAVE_TOGETHER); i++)
+		if (list_is_dropping(c->nodes[i]) && c->nodes[i]->state != NODE_OFFLINE)
+			return true;
+	return false;
+}
+
 static bool leave_step(struct cluster *c, struct node *n)
 {
 	struct host_list *l = &c->list;
 	bool off = n->state == NODE_OFFLINE && !n->in_ring;
 
 	if (l->phase == PHASE_UNLISTING) {
-		if (!list_spread(c) || n->state != NODE_OFFLINE)
+		if (!list_spread(c) || n->state != NODE_OFFLINE || dropped_host_runs(c))
 			return false;
 		if (!n->replaces)
 			named_devices_remove_host(c, l->name);
+		for (size_t i = 0; i < c->n_nodes && gate_open(c, GATE_LEAVE_TOGETHER); i++)
+			if (c->nodes[i] != n && list_is_dropping(c->nodes[i]))
+				list_let_go(c, c->nodes[i]);
 		list_finish(c, n, NULL);
 		return true;
 	}
@@ -271,6 +285,27 @@ hv_op_id list_leave(struct cluster *c, struct node *n, const char *actor)
 		drain_begin(c, n, actor);
 	list_enter(c, PHASE_DRAINING, cause);
 	return c->list.request;
+}
+
+hv_op_id list_leave_together(struct cluster *c, struct node *const *hosts, size_t count,
+			     const char *actor)
+{
+	hv_op_id op = list_leave(c, hosts[0], actor);
+
+	for (size_t i = 0; i < count; i++) {
+		hosts[i]->in_transit = true;
+		unlist(c, hosts[i]);
+		if (i == 0)
+			continue;
+		/* Now, because nothing keeps it from being forgotten before the change ends. */
+		named_devices_remove_host(c, hosts[i]->name);
+		journal_why(c, SEV_NOTICE, "node list for", hosts[i]->name,
+			    list_phase_name(PHASE_NONE), list_phase_name(PHASE_UNLISTING),
+			    WHY(ADMIN, .subject = actor));
+	}
+	list_next_version(c);
+	list_enter(c, PHASE_UNLISTING, NULL);
+	return op;
 }
 
 hv_op_id list_readdress(struct cluster *c, struct node *n, const Hv__NodeAddress *cmd,

@@ -13,13 +13,14 @@
  *          UNVOTING  no vote: the others have a majority without it, so its end is no loss
  *          STOPPING  its clusterd and corosync stop
  *          UNLISTING out of the list, and forgotten
- *          A host that is proven off begins with UNLISTING.
+ *          A host that is proven off begins with UNLISTING. Several such hosts may leave in one step.
  *   address  see list_address.h
  *   timers   see list_timers.h
  *   UNDOING  corosync refused a list, or the new host did not come: the former nodes, with the next
  *          version. The reason is kept.
  *
  * Votes change by one at a time, so a majority of the new list and one of the former share a host.
+ * Hosts that leave together need not keep that: they are off, and an administrator gives them up.
  */
 #ifndef HV_RESOURCE_CONTROLLER_MEMBERS_LIST_CHANGE_H
 #define HV_RESOURCE_CONTROLLER_MEMBERS_LIST_CHANGE_H
@@ -30,6 +31,9 @@
 void list_join(struct cluster *c, struct node *n, const char *actor);
 /* Returns the operation that waits for it. */
 hv_op_id list_leave(struct cluster *c, struct node *n, const char *actor);
+/* The same for hosts that are off, with one corosync.conf. The change has the name of the first. */
+hv_op_id list_leave_together(struct cluster *c, struct node *const *hosts, size_t count,
+			     const char *actor);
 hv_op_id list_readdress(struct cluster *c, struct node *n, const Hv__NodeAddress *cmd,
 			const char *actor);
 /* The next step. Not behind a barrier. */

@@ -100,8 +100,7 @@ void list_enter(struct cluster *c, enum list_phase phase, const char *cause)
 	l->phase = phase;
 }
 
-/* A host that is not listed any more is not waited for, and forgotten with its fence devices. */
-static void let_go(struct cluster *c, struct node *n)
+void list_let_go(struct cluster *c, struct node *n)
 {
 	node_shutdown_thaw(c, n, false);
 	while (n->n_devices && !n->replaces)
@@ -129,7 +128,7 @@ void list_finish(struct cluster *c, struct node *n, const char *problem)
 		free(steal_ptr(n->replaces));
 		node_touch(c, n);
 	} else if (n) {
-		let_go(c, n);
+		list_let_go(c, n);
 	}
 	/* An address change reports its failure to the command, which waits for it. */
 	if (!problem || l->change == LIST_ADDRESS)

@@ -6,6 +6,8 @@
 #include "resource/state/cluster_priv.h"
 
 void list_enter(struct cluster *c, enum list_phase phase, const char *cause);
+/* A host that is not listed any more is not waited for, and forgotten with its fence devices. */
+void list_let_go(struct cluster *c, struct node *n);
 /* Ends the change. `problem`: why it was undone, or NULL. */
 void list_finish(struct cluster *c, struct node *n, const char *problem);
 void list_set_problem(struct host_list *l, const char *text);
