@@ -5,6 +5,7 @@
 #include "resource/controller/fence/fence_trust.h"
 #include "resource/state/device.h"
 #include "tests/unit/brain_devices.h"
+#include "tests/unit/brain_zones.h"
 
 enum how { KEEP_DEVICES, DROP_DEVICES, DRY_RUN };
 
@@ -175,5 +176,15 @@ Test(brain_node_replace, a_host_that_is_only_removed_takes_its_units_along)
 	list_spreads(w, 2);
 	cr_assert_str_empty(named_device_addresses(cluster_device(w->c, "gpu"), "host3"));
 	cr_assert(!cluster_device(w->c, "idle") && cluster_device(w->c, "used"));
+	world_free(w);
+}
+
+Test(brain_node_replace, the_new_machine_is_in_the_zone_of_the_old_one)
+{
+	struct world *w = host3_is_dead();
+
+	set_zone(w, "host3", "b");
+	replace_until_listed(w, "spare", KEEP_DEVICES);
+	cr_assert_str_eq(node(w, 4)->zone ? node(w, 4)->zone : "", "b");
 	world_free(w);
 }

@@ -5,6 +5,7 @@
 #include "resource/controller/fence/fence_trust.h"
 #include "resource/state/device.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
 #include "resource/state/network.h"
 #include "resource/state/sought.h"
 
@@ -102,6 +103,8 @@ void node_replace_pass_on(struct cluster *c, struct node *old, struct node *succ
 			vm_set_home(c, vm, successor->id);
 	}
 	pass_devices(c, old, successor, cmd);
+	if (gate_open(c, GATE_REPLACE_ZONE))
+		successor->zone = steal_ptr(old->zone);
 	free(steal_ptr(old->replaces));
 	successor->replaces = hv_xstrdup(cmd->replaces);
 	node_touch(c, old);
