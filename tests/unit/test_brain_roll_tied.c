@@ -314,3 +314,28 @@ Test(roll_tied, none_is_stopped_while_another_vm_holds_the_drain)
 	assert_ended(w, ROLL_STOPPED, HV_HELD, "backup");
 	cr_assert(!journal_has(w, "vm db", "running", "stopping"));
 }
+
+Test(roll_tied, a_long_start_of_a_moved_vm_is_waited_for)
+{
+	w = world_with_web1(2, 2);
+	vm_set(w, "web1", "live_migration", "off");
+	begin(true);
+	up_to_resume();
+	tick(w, 1000);
+	checks(w);
+	result(w, "web1", HV_OK, ABSENT);
+	tick(w, 1801000);
+	assert_vm(w, "web1", VM_STARTING, 1);
+	assert_at(w, 2, ROLL_DRAINED);
+	result(w, "web1", HV_OK, RUNNING);
+	assert_at(w, 2, ROLL_UPDATING);
+}
+
+Test(roll_tied, so_is_that_of_a_tied_vm)
+{
+	make_updating();
+	up_to_resume();
+	tick(w, 1801000);
+	assert_vm(w, "db", VM_STARTING, 1);
+	assert_at(w, 1, ROLL_RESUMING);
+}

@@ -9,6 +9,7 @@
 #include "resource/controller/maintenance/roll_ceph.h"
 #include "resource/controller/maintenance/roll_tied.h"
 #include "resource/state/journal.h"
+#include "resource/state/level.h"
 #include "resource/state/operation.h"
 #include "resource/state/state_fields.h"
 
@@ -266,6 +267,14 @@ static void wait_out(struct cluster *c, const char *trouble)
 		fail(c, HV_TIMEOUT, "after %u s of waiting, %s", c->roll.host_timeout_s, trouble);
 }
 
+/* A start ends by itself when it stalls, and restoring a large saved VM may outlast --host-timeout. */
+static void wait_for_start(struct cluster *c, const char *trouble)
+{
+	if (roll_is_late(c) && gate_open(c, GATE_ROLL_LONG_START))
+		c->roll.deadline_us = in_s(c, c->roll.host_timeout_s);
+	wait_out(c, trouble);
+}
+
 /* CHECKING and FORECASTING. */
 static void settle_check(struct cluster *c, const struct node *n, const char *obstacle)
 {
@@ -368,8 +377,10 @@ static void settle_drained(struct cluster *c, struct node *n, const char *obstac
 		   node_reachable(n)) {
 		roll_resume_host(c, n); /* VMs of the host in trouble need the room */
 		wait_for_hosts(c, ROLL_WAITING);
-	} else if (obstacle || starting) {
-		wait_out(c, obstacle ? obstacle : starting);
+	} else if (obstacle) {
+		wait_out(c, obstacle);
+	} else if (starting) {
+		wait_for_start(c, starting);
 	} else if (r->drill.order) {
 		roll_enter(c, ROLL_STAGING, DRILL_PHASE_S);
 	} else if (r->turn.updated) {
@@ -430,7 +441,9 @@ static void settle_resuming(struct cluster *c, const struct node *n)
 {
 	_cleanup_free_ char *down = roll_unstarted(c, n);
 
-	if (down)
+	if (down && roll_tied_down(c, n)->state == VM_STARTING)
+		wait_for_start(c, down);
+	else if (down)
 		wait_out(c, down);
 	else if (roll_lasts(c, !n->incoming.count, 1) || roll_is_late(c))
 		next_host(c, ROLL_HOST_DONE);
