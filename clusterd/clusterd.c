@@ -331,8 +331,8 @@ static enum hv_rc start(struct clusterd *d)
 			      d->options->state_dir, &clusterd_hv_ops, d);
 	notify_ready(d->notify);
 	try_to_join(d);
-	d->join = join_service_new(d->loop, d->options->hypervisord, !d->options->no_join_server,
-				   &clusterd_join_ops, d);
+	d->join = join_service_new(d->loop, d->options->hypervisord, d->options->corosync_control,
+				   !d->options->no_join_server, &clusterd_join_ops, d);
 	d->api = api_service_new(d->options->hypervisord);
 	clusterd_conditions_look(d);
 	return HV_OK;

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ring-fetch - for a host that was off while the cluster's node list changed. Its corosync ends with
+ * ring-fetch [COROSYNC-CONTROL] - for a host that was off while the cluster's node list changed. Its corosync ends with
  * "different than my config version", or hears nobody.
  *
  * clusterd runs it while this host has no quorum. It asks the other hosts of the old file for today's
  * one, writes that and has corosync read it. Exit status 0: there was a newer one.
- * A host that was removed meanwhile gets none, and gives up its quorum device.
+ * A host that was removed meanwhile gets none, and stops its corosync and its quorum device.
  */
 #include "base/file.h"
 #include "pki/files.h"
@@ -95,20 +95,28 @@ static enum hv_rc update_qdevice(char **ret_why)
 	return rc == HV_OK && unit_is("active", "corosync") ? qdevice_start(ret_why) : rc;
 }
 
-/* The witness knows the cluster only by its name, and would give this host the vote that the others need. */
-static int stand_down(void)
+/*
+ * The witness knows the cluster only by its name, and would give this host the vote that the others need.
+ * corosync would keep a member that has the former list, too, in a ring that stalls the cluster's.
+ */
+static int stand_down(const char *corosync_control)
 {
 	_cleanup_free_ char *why = NULL;
 
-	if (access(REMOVED_MARK, F_OK) == 0)
-		return 1;
-	if (qdevice_stop("", &why) != HV_OK)
-		return fail("corosync-qdevice of a removed host", why);
-	file_replace(REMOVED_MARK, "", 0, &(struct file_options){.flags = FILE_VOLATILE});
+	if (access(REMOVED_MARK, F_OK) != 0) {
+		if (qdevice_stop("", &why) == HV_OK)
+			file_replace(REMOVED_MARK, "", 0,
+				     &(struct file_options){.flags = FILE_VOLATILE});
+		else
+			fail("corosync-qdevice of a removed host", why);
+		free(steal_ptr(why));
+	}
+	if (*corosync_control && command_run(ARGV(corosync_control, "stop"), &why) != HV_OK)
+		return fail("corosync of a removed host", why);
 	return 1;
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
 	_cleanup_datum_ gnutls_datum_t former = {0};
 	_cleanup_free_ char *why = NULL, *ca = NULL;
@@ -135,7 +143,7 @@ int main(void)
 		text = ask_for_newer(&members, &conf, &is_removed);
 	}
 	if (is_removed && !text)
-		return stand_down();
+		return stand_down(argc > 1 ? argv[1] : "");
 	unlink(REMOVED_MARK);
 	if (!text)
 		return 1;

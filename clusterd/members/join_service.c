@@ -64,7 +64,8 @@ static void look(void *user)
 	qb_loop_timer_add(s->loop, QB_LOOP_LOW, LOOK_US * 1000, s, look, &s->timer);
 }
 
-struct join_service *join_service_new(qb_loop_t *loop, const char *hypervisord, bool answer,
+struct join_service *join_service_new(qb_loop_t *loop, const char *hypervisord,
+				      const char *corosync_control, bool answer,
 				      const struct join_service_ops *ops, void *user)
 {
 	struct join_service *s = hv_xcalloc(1, sizeof(*s));
@@ -77,6 +78,7 @@ struct join_service *join_service_new(qb_loop_t *loop, const char *hypervisord, 
 	s->server.path = helper_beside(hypervisord, "join-server");
 	s->server.option = "--queries-only";
 	s->fetch.path = helper_beside(hypervisord, "ring-fetch");
+	s->fetch.option = corosync_control;
 	look(s);
 	return s;
 }

@@ -20,8 +20,9 @@ struct join_service_ops {
 };
 
 struct join_service;
-/* The programs are beside hypervisord. */
-struct join_service *join_service_new(qb_loop_t *loop, const char *hypervisord, bool answer,
+/* The programs are beside hypervisord. `corosync_control` must outlive the service. */
+struct join_service *join_service_new(qb_loop_t *loop, const char *hypervisord,
+				      const char *corosync_control, bool answer,
 				      const struct join_service_ops *ops, void *user);
 /* Entries may have been applied: a host may join from now on. NULL is fine. */
 void join_service_look(struct join_service *s);

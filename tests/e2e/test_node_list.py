@@ -54,6 +54,8 @@ def test_a_dead_host_is_removed_and_does_no_harm_when_it_boots(lab: Lab, cluster
         wait_until(lambda: len(cluster.nodes()) != 2 or len(lab.seen_off("host3")) > off, 20, "nothing happens")
     assert_alive(lab, names(1))
     assert not lab.seen_off("host1") and not lab.seen_off("host2"), "a host was fenced"
+    # It would keep a member that boots with it in a ring of the former list, which stalls the others.
+    wait_until(lambda: lab.exec("host3", "pgrep", "-x", "corosync", check=False).returncode == 1, PATIENCE, "the end of its corosync")
 
 
 @pytest.mark.hosts(2)
