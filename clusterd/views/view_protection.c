@@ -307,11 +307,27 @@ void view_protection_summary(const struct view *v, struct protection_summary *re
 	ret->pending = ret->unknown && !ret->unprotected && basis.all_fenceable;
 }
 
+/* Protection is about running VMs. With none, "protected" would be true only by default. */
+static bool all_are_down(const struct cluster *c, const struct protection_summary *all)
+{
+	for (size_t i = 0; !all->protected && i < c->vms.count; i++) {
+		const struct vm *vm = c->vms.items[i];
+
+		if (vm->intent == INTENT_STARTED &&
+		    (vm->state == VM_BLOCKED || vm->state == VM_FAILED || vm->state == VM_FROZEN))
+			return true;
+	}
+	return false;
+}
+
 void view_protection(const struct view *v, struct view_budget *b, Hv__StatusResponse *s)
 {
 	struct protection_summary all;
 
 	view_protection_summary(v, &all);
+	if (!all.text && all_are_down(v->c, &all))
+		all.text =
+		    hv_xstrdup("none runs, and some that should are down. See 'hvcluster vm list'");
 	s->vms_protected = !all.text;
 	s->unprotected_reason = view_str(all.text);
 	s->protection_pending = all.pending;

@@ -546,3 +546,15 @@ Test(view_protection, a_vm_of_a_held_site_waits_for_the_startup)
 	must_have(ask("vm list --json")->out, "waits for 'hvcluster startup'");
 	must_lack(ask("vm list --json")->out, "about to go down");
 }
+
+Test(view_protection, vms_that_are_all_down_are_not_called_protected)
+{
+	vm_stop(w, "b", true);
+	vm_stop(w, "c", true);
+	all_succeed(w);
+	rule_add(w, "order", HV__RULE_KIND__RULE_AFTER, "a b", "", true);
+	all_succeed(w);
+	assert_vm(w, "a", VM_BLOCKED, 0);
+	must_lack(ask("status")->out, "VMs are protected");
+	must_have(ask("status")->out, "none runs");
+}
