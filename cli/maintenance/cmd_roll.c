@@ -2,6 +2,7 @@
 /* Rolls: begin, continue and cancel one, and show or follow it. */
 #include "cli/maintenance/cmd_roll.h"
 
+#include "cli/output/effects.h"
 #include "cli/await.h"
 #include "cli/confirm.h"
 #include "cli/parse/values.h"
@@ -242,6 +243,9 @@ enum hv_rc cmd_roll_continue(struct cli *cli)
 	more.skip = cli->options.skip;
 	command.body_case = HV__COMMAND__BODY_ROLL_CONTINUE;
 	command.roll_continue = &more;
+	/* A trial holds the roll still, and real checks would replace the roll that has stopped. */
+	if (cli->options.dry_run)
+		effects_lack(cli, "the remaining drains, with the VMs that they move or shut down");
 	return roll_send_and_follow(cli, &command);
 }
 

@@ -31,6 +31,7 @@ struct work {
 	bool reboots_only; /* CHECK: it needs no program, but none may be running */
 	bool late;	   /* UPDATE: its time is over */
 	char *needed;	   /* UPDATE: why the quorum needs this host; NULL: it does not */
+	char foreign[HV_NAME_MAX + 1]; /* a guest that a reboot would end; "": none */
 	uint32_t timeout_s;
 	Hv__DrillForecast *times; /* CHECK of a drill */
 	uint64_t starve_until_us; /* REBOOT of a drill */
@@ -145,6 +146,10 @@ static void forecast_done(void *user, Hv__ForecastAnswer *answer, const char *fa
 		if (answer->rc == HV_OK && s->work.survey->unchecked)
 			buffer_printf(&text, "; VMs whose local files were not checked: %zu",
 				      s->work.survey->unchecked);
+		if (answer->rc == HV_OK && *s->work.foreign)
+			buffer_printf(&text,
+				      "; a reboot ends VMs that are not the cluster's, such as %s",
+				      s->work.foreign);
 		if (answer->rc == HV_OK && s->work.has_program && !s->work.reboots_only)
 			buffer_printf(&text, "; program: %s", s->work.text);
 		set_result(&s->work, answer->rc, text.data);
@@ -217,9 +222,12 @@ static bool may_go_down(struct roll_step *s, const struct cluster *c)
 {
 	const struct roll *r = cluster_roll(c);
 	bool reboots = r->reboot != HV__ROLL_REBOOT__REBOOT_NEVER;
-	const char *vm = reboots && !r->restart_vms ? s->ops.foreign_vm(s->user, c) : NULL;
+	const char *vm = reboots ? s->ops.foreign_vm(s->user, c) : NULL;
 	_cleanup_free_ char *text = NULL, *needed = why_needed(s, c);
 
+	snprintf(s->work.foreign, sizeof(s->work.foreign), "%s", vm ? vm : "");
+	if (r->restart_vms)
+		vm = NULL;
 	if (cluster_node_count(c) == 1 && reboots)
 		text = hv_xstrdup("it is the cluster's only host, which needs --reboot never");
 	else if (needed)

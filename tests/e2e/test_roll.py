@@ -107,10 +107,12 @@ def test_two_hosts_of_which_one_loses_its_power_in_its_update(lab, cluster):
     lab.exec("host2", "virsh", "create", *lab.mkguest("foreign", tiny=True))
     wait_until(lambda: "foreign, which is not the cluster's" in cluster.run("roll", "--dry-run", check=False).stdout.replace("\n", " "),
                PATIENCE, "the foreign VM is in the way")
+    assert "such as foreign" in refused(cluster, 0, "roll", "--dry-run", "--restart-vms")
     lab.exec("host2", "virsh", "destroy", "foreign")
     wait_until(lambda: cluster.run("roll", "--dry-run", check=False).returncode == 0, PATIENCE, "the foreign VM is gone")
 
     refused(cluster, 1, "roll", "host2", "--wait")
+    assert "not computed" in refused(cluster, 0, "roll", "continue", "--stop-tied-vms", "--dry-run")
     cluster.run("roll", "cancel")
     assert "has not ended well" in cluster.run("node", "resume", "host2").stderr
 
