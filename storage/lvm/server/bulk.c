@@ -30,22 +30,36 @@ static bool keep(void *data)
 	return true;
 }
 
+/* Not from malloc(): its heaps would keep each huge page after free(), and the advice for it. */
+static void *map_huge_page(void)
+{
+	char *start =
+	    mmap(NULL, 2 * BULK_MAX, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	const size_t lead = -(uintptr_t)start % BULK_MAX;
+
+	hv_assert(start != MAP_FAILED);
+	if (lead)
+		munmap(start, lead);
+	munmap(start + lead + BULK_MAX, BULK_MAX - lead);
+	madvise(start + lead, BULK_MAX, MADV_HUGEPAGE);
+	return start + lead;
+}
+
 struct bulk bulk_take(size_t len)
 {
 	struct bulk b = {.is_huge = len >= BULK_BYTES && len <= BULK_MAX};
 
 	b.data = b.is_huge ? take_kept() : blocks_raw(len);
-	if (!b.data) {
-		b.data = aligned_alloc(BULK_MAX, BULK_MAX);
-		hv_assert(b.data);
-		madvise(b.data, BULK_MAX, MADV_HUGEPAGE);
-	}
+	if (!b.data)
+		b.data = map_huge_page();
 	return b;
 }
 
 void bulk_done(struct bulk *b)
 {
-	if (!b->is_huge || !keep(b->data))
+	if (!b->is_huge)
 		free(b->data);
+	else if (!keep(b->data))
+		munmap(b->data, BULK_MAX);
 	*b = (struct bulk){0};
 }

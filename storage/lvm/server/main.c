@@ -14,6 +14,7 @@
 #include "base/unix_listen.h"
 #include "proto/rc.h"
 
+#include <malloc.h>
 #include <sys/mount.h>
 #include <sys/socket.h>
 
@@ -270,6 +271,7 @@ int main(int argc, char **argv)
 {
 	int listener = -1;
 
+	mallopt(M_ARENA_MAX, 2); /* each thread's own heap would keep the most that it ever had */
 	if (argc == 4 && strcmp(argv[1], "--copy") == 0 && hv_name_valid(argv[2]))
 		serve_copy(argv[2], argv[3]);
 	if (argc != 3 || !hv_name_valid(argv[1])) {
