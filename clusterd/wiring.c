@@ -133,9 +133,12 @@ static bool ask_need(void *user, const struct cluster *c, const struct operation
 	struct clusterd *d = user;
 	bool ready;
 
-	if (op->kind != OP_TASK_STEP)
+	if (op->kind == OP_BACKUP_READ)
+		ready = need_question_of_reader(kept_cache_main(), c, vm, ret);
+	else if (op->kind == OP_TASK_STEP)
+		ready = need_question(kept_cache_main(), c, vm, ret);
+	else
 		return carry_scope_question(kept_cache_main(), c, vm, op->node, ret);
-	ready = need_question(kept_cache_main(), c, vm, ret);
 	if (*ret)
 		need_storages_add_for(c, vm, *ret, cluster_node(c, driver_self(d->driver)));
 	return ready;

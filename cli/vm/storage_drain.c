@@ -3,12 +3,15 @@
 #include "cli/vm/storage_drain.h"
 
 #include "base/plural.h"
+#include "base/text.h"
 #include "cli/dry_run.h"
 #include "cli/output/notice.h"
 #include "cli/storage/room_left.h"
 #include "cli/storage/usage.h"
 #include "cli/trash/trash.h"
 #include "cli/vm/disk_move.h"
+#include "cli/vm/write_check.h"
+#include "proto/lun_place.h"
 #include "proto/message.h"
 
 #include <jansson.h>
@@ -187,6 +190,23 @@ static void tell_warnings(struct cli *cli, const Hv__StorageDrainResponse *plan)
 				   plan->vms[i]->warning);
 }
 
+/* The host refuses these moves, and the plan does not see the files (need_question_of_reader()). */
+static void find_old_bases(struct cli *cli, Hv__StorageDrainResponse *plan)
+{
+	for (size_t i = 0; i < plan->n_vms; i++) {
+		Hv__DrainedVm *vm = plan->vms[i];
+		_cleanup_free_ char *found = NULL;
+
+		if (!*vm->refusal && vm->n_moves && text_starts(vm->moves[0], LUN_PLACES))
+			found = write_check_newer_image(cli, vm->name);
+		if (!found)
+			continue;
+		message_set(&vm->refusal, found);
+		message_set(&vm->hint,
+			    "give the VM that image with 'hvcluster vm edit', or delete it");
+	}
+}
+
 /* *ret stays NULL unless the operation was waited for, and has ended. */
 static enum hv_rc send_drain(struct cli *cli, const Hv__DiskMove *move, Hv__ControlResponse **ret)
 {
@@ -231,6 +251,8 @@ enum hv_rc cmd_storage_drain(struct cli *cli)
 	rc = cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_STORAGE_DRAIN, &request.base, &planned);
 	if (rc != HV_OK)
 		return rc;
+	if (cli->options.dry_run)
+		find_old_bases(cli, planned->storage_drain);
 	tell_warnings(cli, planned->storage_drain);
 	if (!move->keep_old)
 		trash_warn_of_drain(cli, cli->args[0]);

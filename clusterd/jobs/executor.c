@@ -170,19 +170,28 @@ static bool leaves_storage(const struct executor *e, const struct cluster *c, co
 	return self && storage_lacking(c, vm, self, NULL);
 }
 
-/* A job that moves or drops local disks gets a task that has only the question. False: do not send it now. */
+/* A backup by hand was checked by its command, which has --ignore-images. */
+static bool is_unchecked_backup(const Hv__BackupWork *work)
+{
+	return work && *work->job && !work->live;
+}
+
+/*
+ * A job that moves or drops local disks, or backs up a stopped VM, gets a task that has only the
+ * question. False: do not send it now.
+ */
 static bool add_question(struct executor *e, struct job *j, const struct cluster *c,
 			 const struct operation *op, Hv__HvJob *job, Hv__HvTask **owned)
 {
-	bool carries = job->n_places || op->kind == OP_DROP_COPY;
+	bool asks = job->n_places || op->kind == OP_DROP_COPY || is_unchecked_backup(job->backup);
 	Hv__HvTask *task;
 
-	if (!*owned && carries && e->ops.question) {
+	if (!*owned && asks && e->ops.question) {
 		*owned = MESSAGE_NEW(hv_task);
 		(*owned)->other_xml = hv_xstrdup(""); /* vm_job_task_freep() frees it */
 	}
 	job->task = task = *owned;
-	if (!task || (!carries && (op->kind != OP_TASK_STEP || task->backup_target)))
+	if (!task || (!asks && (op->kind != OP_TASK_STEP || task->backup_target)))
 		return true;
 	if (e->ops.question && !e->ops.question(e->user, c, op, &task->question)) {
 		e->question_waits = true;
@@ -190,6 +199,10 @@ static bool add_question(struct executor *e, struct job *j, const struct cluster
 	}
 	if (hv__hv_task__get_packed_size(task) <= HV_HV_FRAME_MAX - 2 * HV_XML_MAX)
 		return true;
+	if (task->question && task->question->before_start) { /* no answer is no obstacle */
+		message_freep(&task->question);
+		return true;
+	}
 	executor_job_done(
 	    j, HV_TOO_LARGE,
 	    "the cluster's VMs have too many files to tell whether one of them needs these",
@@ -215,6 +228,7 @@ static void send_backup_job(struct executor *e, struct job *j, const struct clus
 {
 	const struct vm *vm = op->kind == OP_BACKUP_READ ? cluster_vm(c, op->vm) : NULL;
 	_cleanup_message_ Hv__BackupWork *work = backup_work(c, op);
+	_cleanup_(vm_job_task_freep) Hv__HvTask *task = NULL;
 	_cleanup_free_ char *xml = NULL, *why = NULL;
 	Hv__HvJob job = HV__HV_JOB__INIT;
 
@@ -233,7 +247,8 @@ static void send_backup_job(struct executor *e, struct job *j, const struct clus
 	job.backup = work;
 	if (vm)
 		vm_job_source_host(c, vm, op->node, &job);
-	hand_over(e, j, &job);
+	if (!vm || add_question(e, j, c, op, &job, &task))
+		hand_over(e, j, &job);
 }
 
 static void send_vm_job(struct executor *e, struct job *j, const struct cluster *c,

@@ -26,7 +26,13 @@ bool need_question(struct kept_cache *cache, const struct cluster *c, const stru
  */
 bool need_question_of_writer(struct kept_cache *cache, const struct cluster *c, const struct vm *vm,
 			     const Hv__AddCheck *add, Hv__NeedQuestion **ret);
-/* The same for all hosts, before a template ends: only each can search its own storages for clones. */
+/*
+ * For a backup job or a drain, which takes a stopped VM's disks as its latest data. After an array's
+ * rollback a merged overlay may lie on them again. Only that answer counts: HV_EXISTS.
+ */
+bool need_question_of_reader(struct kept_cache *cache, const struct cluster *c, const struct vm *vm,
+			     Hv__NeedQuestion **ret);
+/* For all hosts, before a template ends: only each can search its own storages for clones. */
 bool need_question_of_template(struct kept_cache *cache, const struct cluster *c,
 			       const struct vm *vm, Hv__NeedQuestion **ret);
 /* One VM's part of kept_cache_records(); NULL: it has gone. The caller frees. */

@@ -77,6 +77,8 @@ struct backup_job {
 	bool over; /* the job has its answer, and clears up */
 	uint64_t thaw_us;
 	uint64_t begun_us;
+	struct program *asking; /* files_are_latest() */
+	uint64_t asked_us;
 };
 
 static const char *doing(const Hv__BackupWork *work)
@@ -218,7 +220,11 @@ static enum job_step clear_up(struct job *j, struct backup_job *b, struct conn *
 static enum job_step read_step(struct job *j, struct backup_job *b, struct conn *c)
 {
 	bool stop = atomic_load(&j->cancel) || job_expired(j);
+	enum job_step instead;
 
+	if (!stop && !b->over && !b->program &&
+	    !files_are_latest(j, &b->asking, &b->asked_us, &instead))
+		return instead;
 	if (!b->over && !b->program)
 		return stop ? called_off(j) : lifecycle_after_look(j, c, begin_read);
 	if (!b->over) {
@@ -248,8 +254,10 @@ void backup_release(struct job *j)
 {
 	struct backup_job *b = j->state;
 
-	if (b)
+	if (b) {
 		program_free(b->program);
+		program_free(b->asking);
+	}
 	hv__step_result__free_unpacked(j->changes, NULL);
 	free(b);
 }

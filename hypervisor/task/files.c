@@ -160,12 +160,35 @@ enum job_step template_step(struct step *s)
 	return carry_out(s, s->task->step, &(Hv__VmFiles)HV__VM_FILES__INIT);
 }
 
+bool files_are_latest(struct job *j, struct program **asking, uint64_t *asked_us,
+		      enum job_step *ret)
+{
+	if (!j->task || !j->task->question)
+		return true;
+	if (!*asking) {
+		*asking = vm_files_start("need", &j->task->question->base);
+		*asked_us = mono_us();
+	}
+	if (!program_wait(*asking, 0)) {
+		if (mono_us() - *asked_us > WRITE_CHECK_MS * HV_US_PER_MS)
+			return true;
+		*ret = job_wait(j, NEED_POLL_MS);
+		return false;
+	}
+	if (!program_error(*asking) || vm_files_failure(*asking) != HV_EXISTS)
+		return true;
+	*ret = job_finish(j, HV_REFUSED,
+			  "%s: give the VM that image with 'hvcluster vm edit', or delete it",
+			  program_error(*asking));
+	return false;
+}
+
 bool files_are_free(struct step *s, enum job_step *ret)
 {
 	const Hv__NeedQuestion *question = s->task->question;
 
-	if (!question)
-		return true;
+	if (!question || question->before_start)
+		return files_are_latest(s->job, &s->asking, &s->asked_us, ret);
 	if (!s->asking) {
 		s->asking = vm_files_start("need", &question->base);
 		s->asked_us = mono_us();

@@ -19,6 +19,13 @@ struct program *vm_files_start_with(const char *verb, const ProtobufCMessage *in
 void *vm_files_output(const struct program *p, const ProtobufCMessageDescriptor *type);
 /* After a failure: the result that its exit status stands for. */
 enum hv_rc vm_files_failure(const struct program *p);
+/*
+ * For a job that may have a question with `before_start`. False: a newer image lies on one of the VM's
+ * disks, or the answer is awaited; *ret is what the job does instead. As for a command, a storage that
+ * does not answer in time is no obstacle. The caller frees *asking.
+ */
+bool files_are_latest(struct job *j, struct program **asking, uint64_t *asked_us,
+		      enum job_step *ret);
 /* The step change-create for a disk that is converted from an image. */
 enum job_step files_convert_step(struct step *s, const Hv__VmChange *change);
 
