@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `storage repair`: restores a storage's metadata from the copies that the cluster keeps. */
+#include "base/text.h"
 #include "cli/confirm.h"
 #include "cli/dry_run.h"
 #include "cli/lun/change.h"
@@ -121,7 +122,7 @@ static void name_newer_image(struct cli *cli, const char *vm)
 		    cli, NOTICE_OPERATION_WARNING,
 		    "VM %s may have too old a disk: %s. If you have deleted its snapshot since the "
 		    "array's, give the VM that image with " QUOTED_CMD(
-			"hvcluster vm edit") " before its backup job runs",
+			"hvcluster vm edit") ". Until then it is not backed up",
 		    vm, found);
 }
 
@@ -178,6 +179,47 @@ static bool refuses_catalog(const struct lun_change *c, const struct lun_survey 
 	return false;
 }
 
+/* Memory that lies on the LUN is rolled back with the disks. Elsewhere it would resume on older ones. */
+static bool may_be_saved_elsewhere(const struct lun_change *c, const struct vm *vm)
+{
+	bool here = false, elsewhere = false;
+
+	for (size_t i = 0; vm->saved.file && i < vm->n_storage; i++)
+		if (!(vm->media_places >> i & 1)) {
+			here |= storage_lies_in(vm->storage[i], c->stored->place);
+			elsewhere |= !storage_lies_in(vm->storage[i], c->stored->place);
+		}
+	return here && elsewhere;
+}
+
+/* A VM that is meant to run resumes as soon as the repair ends, so a warning would come too late. */
+static enum hv_rc check_saved(const struct lun_change *c, const struct lun_survey *s)
+{
+	_cleanup_buffer_ struct buffer names = {0};
+	_cleanup_free_ char *hint = NULL;
+	const char *first = NULL;
+
+	for (size_t i = 0; i < cluster_vm_count(c->now.c); i++) {
+		const struct vm *vm = cluster_vm_at(c->now.c, i);
+
+		if (!may_be_saved_elsewhere(c, vm))
+			continue;
+		first = first ? first : vm->name;
+		buffer_join(&names, ", ", "%s", vm->name);
+	}
+	if (!first || !refuses_catalog(c, s))
+		return HV_OK;
+	hint = hv_xasprintf(CMD("hvcluster vm discard %s") COMMA_OR OPT(
+				"--force") " if each was saved before the array's snapshot",
+			    first);
+	return cli_fail(
+	    c->cli, HV_REFUSED, hint,
+	    "storage %s was rolled back or has a damaged catalog. These VMs are saved and "
+	    "have files on another storage too, so their memory may be newer than their "
+	    "disks here: %s",
+	    c->stored->name, names.data);
+}
+
 static enum hv_rc foresee(const struct lun_change *c, const struct lun_survey *s)
 {
 	_cleanup_free_ char *hint = hint_to_stop(c);
@@ -216,6 +258,9 @@ static enum hv_rc repair(struct lun_change *c)
 	/* The LUN may be sound, and one host see another in its place. */
 	if (rc == HV_OK)
 		rc = lun_survey_agreed(c->cli, &s);
+	/* With --from-copy the catalog is damaged, and the disks are as they were. */
+	if (rc == HV_OK && !c->cli->options.force && !c->cli->options.from_copy)
+		rc = check_saved(c, &s);
 	if (rc == HV_OK)
 		rc = confirm(c->cli, lun_survey_host(&s));
 	if (rc == HV_OK && dry_run_is_on())

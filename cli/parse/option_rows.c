@@ -422,7 +422,7 @@ const struct option_row option_rows[N_OPTIONS] = {
 	[OPT_FROM_COPY] = {"from-copy", 0, FLAG, FIELD(from_copy), 0, 0, NULL,
 		"also restore the catalog, from this host's copy; the storage's VMs must be stopped"},
 	[OPT_REPAIR_FORCE] = {"force", 0, FLAG, FIELD(force), 0, 0, NULL,
-		"also from a copy that lacks the latest changes, and over unknown data"},
+		"also from a copy that lacks the latest changes, over unknown data, and for saved VMs"},
 	[OPT_LUN_DRY_RUN] = {"dry-run", 0, FLAG, FIELD(dry_run), 0, 0, NULL,
 		"change nothing, and show the obstacles"},
 	[OPT_ONLY_HOSTS] = {"hosts", 0, TEXT, FIELD(only_hosts), 0, 0, "HOST,...",

@@ -313,6 +313,7 @@ def test_no_command_passes_on_a_base_that_a_rollback_has_outdated(lab, cluster, 
     add_storage(cluster)
     cluster.run("backups", "target", "add", "nas", "/srv/vms/nas")
     create(cluster, "db")
+    create(cluster, "web")
     overlay = write_layer(cluster, "db")
     array_snapshot(lab, tmp_path / "then")
     cluster.run("vm", "snapshot", "delete", "db", "old", "--yes", "--wait")
@@ -324,6 +325,36 @@ def test_no_command_passes_on_a_base_that_a_rollback_has_outdated(lab, cluster, 
             done = cluster.run(*words.split(), option, check=False)
             assert done.returncode == 4 and overlay in done.stderr and "--ignore-images" in done.stderr, done
     cluster.run("vm", "backup", "db", "--ignore-images", "--wait")
+
+    cluster.run("backups", "job", "add", "yearly", "--all", "--schedule", "yearly", "--keep-last", 1)
+    cluster.run("backups", "job", "run", "yearly")
+    wait_until(lambda: "(job yearly): restore point" in cluster.run("op", "history").stdout, PATIENCE, "the backup of web", step=1)
+    wait_until(lambda: overlay in cluster.run("backups", "status", "db").stdout, PATIENCE, "the refusal of db", step=1)
+    for option in "--dry-run", "--wait":
+        done = cluster.run("storage", "drain", "san", "--to", "/srv/vms", option, check=False)
+        assert done.returncode == 4 and overlay in done.stdout, done
+    assert sources(cluster, "db")["vda"].startswith(PLACE) and sources(cluster, "web")["vda"].startswith("/srv/vms/")
+    cluster.run("disk", "move", "db", "vda", "/srv/vms", "--ignore-images", "--wait")
+
+
+def test_a_rollback_is_not_accepted_under_memory_that_was_saved_elsewhere(lab, cluster, tmp_path):
+    add_storage(cluster)
+    for name in "db", "web":
+        cluster.run("vm", "create", name, "--folder", "/srv/vms", "--disk", "8M", "--memory", "32M", "--stopped", "--wait")
+        cluster.run("disk", "add", name, "8M", "--storage", "san", "--wait")
+    array_snapshot(lab, tmp_path / "then")
+    cluster.run("vm", "start", "db", "web", "--wait")
+    cluster.run("vm", "save", "db", "web", "--wait")
+    create(cluster, "new")
+    roll_back(cluster, tmp_path / "then")
+    wait_until(lambda: not any(active(lab, host) for host in lab.hosts), PATIENCE, "the hosts give the volumes back")
+    for option in "--dry-run", "--yes":
+        refused(cluster, "vm discard db", "storage", "repair", "san", option)
+    cluster.run("vm", "discard", "db", "--yes")
+    refused(cluster, "vm discard web", "storage", "repair", "san", "--yes")
+    cluster.run("storage", "repair", "san", "--yes", "--force")
+    cluster.run("vm", "start", "db", "--wait")
+    assert cluster.vms()["web"]["state"] == "saved"
 
 
 def test_a_vm_that_waits_for_a_rolled_back_lun_starts_on_its_latest_layer(lab, cluster, tmp_path):
