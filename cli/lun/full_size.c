@@ -13,6 +13,8 @@
 enum hv_rc lun_check_full_size(struct cli *cli, const Hv__StorageAdd *add)
 {
 	_cleanup_usage_ struct usage u = {.error = ""};
+	_cleanup_free_ char *grow =
+	    hv_xasprintf("enlarge the LUN and run " CMD("hvcluster storage grow %s"), add->name);
 	const Hv__StorageUsage *s;
 	struct space space;
 	uint64_t bytes;
@@ -29,8 +31,7 @@ enum hv_rc lun_check_full_size(struct cli *cli, const Hv__StorageAdd *add)
 	}
 	bytes = s->growth_bytes + s->growth_bytes / TABLES_PART;
 	if (bytes && !room_fits(space, bytes, ROOM_ORDINARY))
-		return cli_fail(cli, HV_NO_CAPACITY,
-				"enlarge the LUN and run " CMD("hvcluster storage grow STORAGE"),
+		return cli_fail(cli, HV_NO_CAPACITY, grow,
 				"the disks of storage " SUBJECT " do not fit at full size: they "
 				"would take %s more, and it has room for %s",
 				add->name, HV_SIZE_TEXT(bytes), HV_SIZE_TEXT(room_left(space)));

@@ -144,6 +144,22 @@ static void name_doubts(const struct lun_change *c, const struct vm *vm)
 			   vm->name, vm->name);
 }
 
+/* The catalog lists the storage's LUNs, and is rolled back with the first one. */
+static void name_dropped_luns(const struct lun_change *c)
+{
+	const Hv__LunStorage *now = (const Hv__LunStorage *)c->reply.at[0].body;
+	_cleanup_free_ char *wwids = hv_xstrdup(c->stored->source);
+
+	for (char *rest = wwids, *wwid; (wwid = strsep(&rest, ","));)
+		if (!texts_have(now->luns, now->n_luns, wwid))
+			cli_notice(
+			    c->cli, NOTICE_OPERATION_WARNING,
+			    "LUN %s is not part of the storage as it is now, and is not used. "
+			    "To add it again, destroy its data, and run " QUOTED_CMD(
+				"hvcluster storage grow %s --lun %s"),
+			    wwid, c->stored->name, wwid);
+}
+
 static enum hv_rc finish(struct lun_change *c)
 {
 	const bool has_changed = *((const Hv__LunStorage *)c->reply.at[0].body)->warning;
@@ -151,6 +167,8 @@ static enum hv_rc finish(struct lun_change *c)
 
 	if (!has_changed)
 		lun_change_step(c, "its metadata was not damaged");
+	else
+		name_dropped_luns(c);
 	for (size_t i = 0; has_changed && rc == HV_OK && i < cluster_vm_count(c->now.c); i++) {
 		const struct vm *vm = cluster_vm_at(c->now.c, i);
 

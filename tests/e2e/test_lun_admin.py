@@ -393,9 +393,11 @@ def test_a_rollback_names_the_clones_on_other_storages(lab, cluster, tmp_path):
     lab.exec("host1", "qemu-io", "-c", "write -P 7 0 64k", sources(cluster, "base")["vda"])
     cluster.run("vm", "template", "base", "--wait")
     cluster.run("vm", "clone", "base", "web", "--folder", "/srv/vms", "--wait")
+    cluster.run("storage", "grow", "san", "--lun", wwid(2))
     roll_back(cluster, tmp_path / "then")
     said = repair(cluster)
     assert "VM web" in said and "VM base" not in said, said
+    assert f"--lun {wwid(2)}" in said and f"--lun {wwid(1)}" not in said, said
 
 
 def test_a_host_that_cannot_write_to_the_lun_is_named_and_gets_no_vm(lab, cluster):
