@@ -3,7 +3,6 @@
 #include "cli/vm/storage_drain.h"
 
 #include "base/plural.h"
-#include "base/text.h"
 #include "cli/dry_run.h"
 #include "cli/output/notice.h"
 #include "cli/storage/room_left.h"
@@ -11,7 +10,6 @@
 #include "cli/trash/trash.h"
 #include "cli/vm/disk_move.h"
 #include "cli/vm/write_check.h"
-#include "proto/lun_place.h"
 #include "proto/message.h"
 
 #include <jansson.h>
@@ -190,14 +188,14 @@ static void tell_warnings(struct cli *cli, const Hv__StorageDrainResponse *plan)
 				   plan->vms[i]->warning);
 }
 
-/* The host refuses these moves, and the plan does not see the files (need_question_of_reader()). */
+/* The host refuses these moves, and the plan does not see the files (need_question.c). */
 static void find_old_bases(struct cli *cli, Hv__StorageDrainResponse *plan)
 {
 	for (size_t i = 0; i < plan->n_vms; i++) {
 		Hv__DrainedVm *vm = plan->vms[i];
 		_cleanup_free_ char *found = NULL;
 
-		if (!*vm->refusal && vm->n_moves && text_starts(vm->moves[0], LUN_PLACES))
+		if (!*vm->refusal && vm->n_moves)
 			found = write_check_newer_image(cli, vm->name);
 		if (!found)
 			continue;
