@@ -4,9 +4,9 @@
  *
  * A VM joins groups and gets guards early, and gives them up late, so it is not open between two steps:
  *
- *   PHASE_GROUPS         groups get their rules, and further tags and projects
+ *   PHASE_GROUPS         groups get their rules, and further tags, projects and networks
  *   PHASE_VMS            a running VM gets further groups and guards; its project and NICs change; it gives up the rest
- *   PHASE_LEAVE_GROUPS   groups give up tags and projects, or are removed
+ *   PHASE_LEAVE_GROUPS   groups give up tags, projects and networks, or are removed
  *   PHASE_STARTS
  *
  * A present VM has .groups: all that it names or that select it. A present group has .count, the number of its VMs.

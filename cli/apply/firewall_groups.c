@@ -130,7 +130,46 @@ static void add_group(struct plan *plan, json_t *want)
 	step_options(step_add(plan, ACTION_ADD, "firewall add", plan->name), fields, want, true);
 }
 
-/* The group gives up tags and projects only when its VMs have their new groups. */
+/* A group without networks is for all, so it gets its first ones as late as it loses others. */
+static void split_networks(json_t *early, const json_t *have, json_t *late)
+{
+	const json_t *had = json_object_get(have, "networks"),
+		     *wanted = json_object_get(early, "networks");
+	json_t *both;
+
+	if (!json_array_size(wanted))
+		return;
+	both = json_array_size(had) ? value_union(had, wanted) : json_array();
+	value_sort(both);
+	json_object_set_new(late, "networks", value_without(had, wanted));
+	json_object_set_new(late, ".networks", value_without(wanted, both));
+	json_object_set_new(early, "networks", both);
+}
+
+static void add_late_step(struct plan *plan, const json_t *late)
+{
+	static const struct {
+		const char *key;
+		int option;
+	} parts[] = {{"tags", OPT_FIREWALL_NO_TAGS},
+		     {"projects", OPT_FIREWALL_NO_PROJECTS},
+		     {"networks", OPT_FIREWALL_NO_NETWORKS},
+		     {".networks", OPT_FIREWALL_NETWORKS}};
+	struct step *step = NULL;
+
+	plan->phase = PHASE_LEAVE_GROUPS;
+	for (size_t i = 0; i < ARRAY_SIZE(parts); i++) {
+		const json_t *names = json_object_get(late, parts[i].key);
+		_cleanup_free_ char *list = json_array_size(names) ? value_word(names) : NULL;
+
+		if (!list)
+			continue;
+		step = step ? step : step_add(plan, ACTION_CHANGE, "firewall set", plan->name);
+		step_option(step, parts[i].option, list);
+	}
+}
+
+/* The group gives up tags, projects and networks only when its VMs have their new groups and networks. */
 static enum hv_rc change_group(struct plan *plan, json_t *changed, json_t *whole,
 			       const json_t *have)
 {
@@ -145,6 +184,7 @@ static enum hv_rc change_group(struct plan *plan, json_t *changed, json_t *whole
 		json_object_set_new(early, key, both);
 		json_object_set_new(dropped, key, value_without(had, json_object_get(whole, key)));
 	}
+	split_networks(early, have, dropped);
 	now = compare_keys(fields, early, have);
 	if (json_object_size(now)) {
 		step = step_add(plan, ACTION_CHANGE, "firewall set", plan->name);
@@ -155,17 +195,7 @@ static enum hv_rc change_group(struct plan *plan, json_t *changed, json_t *whole
 		json_object_del(early, "description");
 		step_options(step, fields, early, true);
 	}
-	step = NULL;
-	plan->phase = PHASE_LEAVE_GROUPS;
-	EACH_TAG (key, SELECTORS) {
-		_cleanup_free_ char *list = value_word(json_object_get(dropped, key));
-
-		if (!*list)
-			continue;
-		step = step ? step : step_add(plan, ACTION_CHANGE, "firewall set", plan->name);
-		step_option(step, *key == 't' ? OPT_FIREWALL_NO_TAGS : OPT_FIREWALL_NO_PROJECTS,
-			    list);
-	}
+	add_late_step(plan, dropped);
 	return HV_OK;
 }
 

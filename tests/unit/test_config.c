@@ -440,6 +440,19 @@ Test(config, a_firewall_group_gains_vms_first_and_loses_them_last)
 	      "--remove-tag=a");
 }
 
+Test(config, a_firewall_group_leaves_a_network_after_its_nics)
+{
+	PLANS(firewall_groups, "networks: [lan]", "networks: [dmz]", 0,
+	      "firewall set a --replace --network=dmz,lan; firewall set a --remove-network=lan");
+	PLANS(firewall_groups, "networks: [dmz, lan]", "networks: [dmz]", 0,
+	      "firewall set a --remove-network=lan");
+	PLANS(firewall_groups, "allow: [ping]", "networks: [dmz]", 0,
+	      "firewall set a --network=dmz");
+	PLANS(firewall_groups, "allow: [ping]", "allow: [ssh], networks: [dmz]", 0,
+	      "firewall set a --replace --allow=ssh; firewall set a --network=dmz");
+	PLANS(firewall_groups, "networks: [lan]", "networks: []", 0, "firewall set a --replace");
+}
+
 Test(config, a_running_vm_gains_groups_and_guards_before_it_loses_any)
 {
 	const char *db = "project: p, firewall: [old], guard: mac, tags: [x], nics: [lan]";
