@@ -3,6 +3,7 @@
 #include "clusterd/firewall/prepare.h"
 #include "proto/message.h"
 #include "resource/controller/firewall/firewall.h"
+#include "resource/state/former_ties.h"
 
 #define IS(body) (cmd->body_case == HV__COMMAND__BODY_##body)
 
@@ -201,6 +202,24 @@ static void warn_of_copy(const struct cluster *c, const Hv__VmTask *task, const 
 						     draft->firewall.nics ? "all of" : "none of"));
 }
 
+/* `vm rename` refuses this. A way back must stay open, also when the name is taken. */
+static void warn_of_new_name(const struct cluster *c, const char *uuid, const struct vm *draft,
+			     struct command_plan *plan)
+{
+	const struct trashed_vm *trashed = cluster_trashed_vm(c, uuid);
+	const struct former_vm *former = cluster_former_vm(c, uuid);
+	const char *name = former ? former->name : trashed ? trashed->name : draft->name;
+	const struct firewall_group *user = firewall_naming_vm(c, NULL, name);
+
+	if (!user && draft->project)
+		user = firewall_naming_vm(c, draft->project, name);
+	if (user && strcmp(name, draft->name) != 0)
+		command_plan_warn(
+		    plan, hv_xasprintf("VM %s was called %s, so the rules with vm:%s in firewall "
+				       "group %s NO LONGER MATCH IT, also those that keep it out",
+				       draft->name, name, name, user->name));
+}
+
 static enum hv_rc check_new(const struct cluster *c, const Hv__Command *cmd, const struct vm *draft,
 			    struct command_plan *plan)
 {
@@ -213,6 +232,7 @@ static enum hv_rc check_new(const struct cluster *c, const Hv__Command *cmd, con
 	if (add->restored) /* its groups and its project follow */
 		return HV_OK;
 	command_plan_warn(plan, firewall_closed_text(c, draft));
+	warn_of_new_name(c, add->uuid, draft, plan);
 	if (IS(VM_TASK))
 		warn_of_copy(c, cmd->vm_task, draft, plan);
 	else if (cluster_firewall(c)->n_groups && !firewall_binds(c, draft))

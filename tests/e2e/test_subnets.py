@@ -231,7 +231,13 @@ def test_what_the_trash_gives_back_on_a_network(site):
              f"vm create web {TINY} --stopped --project red --tag front --net back --ssh-key '{KEY}'", "vm snapshot create web one --wait")
     entry = re.search(r"trash restore (\w+)", site.run("vm snapshot revert web one --yes --wait"))[1]
     assert "VM copy cannot keep 10.0.7.2" in site.run(f"trash restore {entry} --as copy --dry-run")
-    site.run("vm remove web --delete-disks --yes --wait", "network remove back --yes")
+    site.run(f"vm create free {TINY} --stopped", "firewall add shut --deny any,from=vm:free --deny any,from=vm:web",
+             "vm remove free --delete-disks --yes --wait", "vm remove web --delete-disks --yes --wait")
+    for name in "free", "web":
+        entry = next(e["id"] for e in site.cluster.json("trash", "list")["entries"] if e["kind"] == "vm" and e["vm"] == name)
+        assert f"vm:{name} in firewall group shut NO LONGER MATCH" in site.run(f"trash restore {entry} --as other --dry-run")
+        assert "NO LONGER" not in site.run(f"trash restore {entry} --dry-run")
+    site.run("network remove back --yes")
     assert "no host can run" in site.refusal("trash restore web --start --dry-run")
     for peer in "vm:web", "tag:front":
         assert "removed VM web of project red" in site.run(f"firewall add db --allow ssh,from={peer} --dry-run")
