@@ -16,9 +16,13 @@
 
 #include <dirent.h>
 #include <net/if.h>
+#include <netinet/in.h>
 #include <poll.h>
+#include <qb/qblog.h>
+#include <sched.h>
 #include <signal.h>
 #include <sys/eventfd.h>
+#include <sys/ioctl.h>
 #include <sys/pidfd.h>
 
 #define PROGRAM "dhcp-server"
@@ -29,6 +33,9 @@
 #define SETTLE_MS 100 /* in which dnsmasq refuses its files */
 #define END_MS 2000
 #define LOOK_MS 10
+#define PROBE_EVERY_MS 15000
+#define PROBE_MS 1000
+#define PROBE_TRIES 10
 
 static struct {
 	pthread_mutex_t lock;
@@ -127,13 +134,65 @@ static char *start(const Hv__DhcpNetwork *net, const char *folder)
 	return await_start(&c, folder);
 }
 
+/* A UDP socket in the server's namespace; -1: there is none. Only this thread goes there. */
+static int socket_beside(int process)
+{
+	_cleanup_close_ int own = open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC);
+	int fd;
+
+	if (own < 0 || setns(process, CLONE_NEWNET) != 0)
+		return -1;
+	fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	hv_assert(setns(own, CLONE_NEWNET) == 0);
+	return fd;
+}
+
+/*
+ * dnsmasq has one loop for names and leases, and answers a name without a dot itself (domain-needed).
+ * A server that cannot be asked is left alone.
+ */
+static bool is_hung(int process)
+{
+	static const uint8_t question[] = {0, 1, 0, 0,	 0, 1, 0, 0, 0, 0,
+					   0, 0, 1, '_', 0, 0, 1, 0, 1};
+	const struct sockaddr_in server = {AF_INET, htons(53),
+					   .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+	_cleanup_close_ int fd = socket_beside(process);
+
+	for (int i = 0; i < PROBE_TRIES; i++)
+		if (fd < 0 ||
+		    sendto(fd, question, sizeof(question), MSG_DONTWAIT,
+			   (const struct sockaddr *)&server, sizeof(server)) < 0 ||
+		    poll((struct pollfd[]){{fd, POLLIN, 0}, {process, POLLIN, 0}}, 2, PROBE_MS) !=
+			0)
+			return false;
+	return true;
+}
+
+static void stop_if_hung(const Hv__DhcpNetwork *net)
+{
+	_cleanup_free_ char *port = dhcp_port_of(net->bridge),
+			    *folder = path_join(DHCP_FOLDERS, port);
+	_cleanup_close_ int process = process_of(folder);
+
+	if (process < 0 || !is_hung(process))
+		return;
+	qb_log(LOG_WARNING, "network %s: dnsmasq has not answered for %d s, and is started again",
+	       net->name, PROBE_TRIES * PROBE_MS / 1000);
+	stop(folder);
+}
+
 /* ---- one network */
 
-static bool is_in_bridge(const char *port, const char *bridge)
+static bool is_connected(const char *port, const char *bridge)
 {
 	_cleanup_free_ char *path = hv_xasprintf("/sys/class/net/%s/brif/%s", bridge, port);
+	_cleanup_close_ int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	struct ifreq link = {0};
 
-	return access(path, F_OK) == 0;
+	snprintf(link.ifr_name, sizeof(link.ifr_name), "%s", port);
+	return access(path, F_OK) == 0 &&
+	       (ioctl(fd, SIOCGIFFLAGS, &link) != 0 || (link.ifr_flags & IFF_UP));
 }
 
 static bool store(const char *folder, const char *name, const char *text, bool *has_changed)
@@ -147,16 +206,20 @@ static bool store(const char *folder, const char *name, const char *text, bool *
 			    &(struct file_options){.mode = 0644, .flags = FILE_VOLATILE});
 }
 
-/* dnsmasq gives no address that it has leased to another NIC, so it starts anew when a lease goes. */
+/*
+ * dnsmasq gives no address that it has leased to another NIC, and a lease keeps the name that its
+ * address had. So it starts anew when a lease or a name goes.
+ */
 static bool renew_files(const Hv__DhcpNetwork *net, const char *folder)
 {
 	_cleanup_(dhcp_files_done) struct dhcp_files f = dhcp_files_of(net, folder);
 	_cleanup_free_ char *config = load(folder, DHCP_CONFIG),
-			    *leases = load(folder, DHCP_LEASES);
+			    *leases = load(folder, DHCP_LEASES), *names = load(folder, DHCP_NAMES);
 	_cleanup_close_ int process = -1;
 	bool has_changed = false;
 
-	if (strcmp(config, f.config) != 0 || !dhcp_only_adds(leases, f.leases))
+	if (strcmp(config, f.config) != 0 || !dhcp_only_adds(leases, f.leases) ||
+	    !dhcp_only_adds(names, f.names))
 		stop(folder);
 	mkdir(DHCP_FOLDERS, 0755);
 	mkdir(folder, 0750);
@@ -177,7 +240,7 @@ static char *keep(const Hv__DhcpNetwork *net, bool is_new)
 			    *folder = path_join(DHCP_FOLDERS, port);
 	_cleanup_close_ int process = process_of(folder);
 
-	if (!is_new && process >= 0 && is_in_bridge(port, net->bridge))
+	if (!is_new && process >= 0 && is_connected(port, net->bridge))
 		return NULL;
 	if (!renew_files(net, folder)) {
 		char *why = hv_xasprintf("%s cannot be written: %s", folder, strerror(errno));
@@ -187,7 +250,7 @@ static char *keep(const Hv__DhcpNetwork *net, bool is_new)
 	}
 	closep(&process);
 	process = process_of(folder);
-	if (process >= 0 && is_in_bridge(port, net->bridge))
+	if (process >= 0 && is_connected(port, net->bridge))
 		return NULL;
 	stop(folder);
 	return if_nametoindex(net->bridge) ? start(net, folder) : NULL;
@@ -278,6 +341,7 @@ static void *run(void *data _unused_)
 {
 	struct pollfd fds[] = {{.fd = inbox.wake, .events = POLLIN},
 			       {.fd = host_links_watch(), .events = POLLIN}};
+	uint64_t probe_ms = mono_ms() + PROBE_EVERY_MS;
 	Hv__HvDhcp *wanted = NULL;
 
 	for (bool all_run = true;;) {
@@ -289,6 +353,11 @@ static void *run(void *data _unused_)
 		}
 		host_links_watch_clear(fds[1].fd);
 		all_run = !wanted || pass(wanted, news || !all_run);
+		if (wanted && mono_ms() >= probe_ms) {
+			for (size_t i = 0; i < wanted->n_networks; i++)
+				stop_if_hung(wanted->networks[i]);
+			probe_ms = mono_ms() + PROBE_EVERY_MS;
+		}
 		poll(fds, 1, REST_MS);
 		poll(fds, all_run ? 2 : 1, EVERY_MS);
 	}

@@ -90,6 +90,11 @@ def test_guests_get_addresses_and_names_from_their_own_host(site):
     site.lab.exec("host1", "kill", "-KILL", server)
     assert db.lease()
 
+    site.lab.exec("host1", "kill", "-STOP", *site.servers("host1"))
+    soon(db.lease, "a hung server is replaced")
+    site.lab.exec("host1", "sh", "-c", "ip link set $(ls /run/hvcluster-dhcp) down")
+    soon(db.lease, "a server whose port is down is replaced")
+
     site.run("nic set db 1 ip=10.0.7.50", "nic set Web_1 1 ip=10.0.7.3")
     soon(lambda: web.lease()[:1] == ["10.0.7.3/24"], "an address that was leased goes to another NIC")
     assert "'Web_1' has the address" in site.refusal("network set back --subnet none")
