@@ -19,6 +19,7 @@
 #include "proto/message.h"
 #include "proto/resource_keys.h"
 #include "cli/parse/values.h"
+#include "resource/state/level.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -264,6 +265,15 @@ enum hv_rc cmd_device_add(struct cli *cli)
 	return rc;
 }
 
+/* From this level on the cluster takes it back (resource/controller/network/nic_undo.c). */
+static bool keeps_refused_guard(struct cli *cli)
+{
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+
+	return cli_ask_typed(cli, HV__CONTROL_REQUEST__BODY_STATUS, &r) == HV_OK &&
+	       r->status->feature < gate_level(GATE_SUBNETS);
+}
+
 /* A disk gets another name with its bus. */
 enum hv_rc cmd_device_change(struct cli *cli)
 {
@@ -277,7 +287,8 @@ enum hv_rc cmd_device_change(struct cli *cli)
 	if (after)
 		warn_of_skipped_disk(cli, before->disk_list, after->disk_list);
 	if (rc != HV_OK && !dry_run_is_on() &&
-	    (has_setting(cli, "guard=") || has_setting(cli, "addresses=")))
+	    (has_setting(cli, "guard=") || has_setting(cli, "addresses=")) &&
+	    keeps_refused_guard(cli))
 		cli_notice(
 		    cli, NOTICE_PARTLY_DONE,
 		    "if a host has refused, the new guard and addresses hold all the same, and "

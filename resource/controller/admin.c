@@ -177,6 +177,7 @@ struct answer admin_carry_out(struct cluster *c, const Hv__Command *cmd)
 	_cleanup_draft_ struct vm draft = {0};
 	/* The draft comes first, because the command ends the record of a former VM. */
 	bool adds_vm = gate_open(c, GATE_FIREWALL) && firewall_draft_new(c, cmd, &draft);
+	_cleanup_(nic_undo_done) struct nic_undo undo = nic_undo_before(c, cmd);
 	struct nic_addresses addresses;
 	struct answer a = dispatch(c, cmd, &addresses);
 
@@ -186,6 +187,7 @@ struct answer admin_carry_out(struct cluster *c, const Hv__Command *cmd)
 		admin_nic_guard(c, actor_of(cmd), guard_of_task(c, cmd));
 	if (a.rc == HV_OK) {
 		nic_wishes_fulfil(c, actor_of(cmd), cmd, &addresses);
+		nic_undo_keep(c, cmd, &undo);
 		quota_reserve(c, cmd);
 		grant_settle(c, cmd);
 		vm_devices_settle(c, cmd);

@@ -463,6 +463,35 @@ Test(guards, those_of_a_task_are_in_force_when_it_begins)
 	expect_guards("a", MAC("01"), "on");
 }
 
+static void begin_lifting_guard(void)
+{
+	Hv__VmChange change = HV__VM_CHANGE__INIT;
+	Hv__VmTask task = HV__VM_TASK__INIT;
+
+	change.verb = "nic set";
+	task.name = "a";
+	task.kind = "change";
+	task.node = "host1";
+	task.nic_guard = guard_command(MAC("02"), "mac", "10.0.0.9");
+	task.data = message_pack(&change.base);
+	SENT(VM_TASK, &task);
+	free(task.data.data);
+	must(w->rc);
+	expect_guards("a", MAC("02"), "mac 10.0.0.9");
+}
+
+Test(guards, those_of_a_task_that_fails_are_taken_back)
+{
+	guard_nic(MAC("01"), "on,-dhcp", "10.0.0.1");
+	begin_lifting_guard();
+
+	result_of(w, running(w, OP_TASK_STEP, 0), HV_REFUSED, ABSENT, "no");
+
+	cr_assert_null(vm(w, "a")->task);
+	expect_guards("a", MAC("01"), "mac,vlan,protocol,router,address 10.0.0.1");
+	expect_guards("a", MAC("02"), "on");
+}
+
 Test(guards, bad_input_is_refused)
 {
 	_cleanup_buffer_ struct buffer many = {0};

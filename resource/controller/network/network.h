@@ -36,4 +36,16 @@ struct answer nic_addresses_check_set(const struct cluster *c, const struct vm *
 /* Writes the VM's addresses into the data of its new task, if that makes a seed for cloud-init. */
 void nic_setups_write(const struct cluster *c, struct vm *vm, const Hv__NicWishes *wishes);
 
+/* ---- nic_undo.c */
+/* A VM's attributes nic_guards and nic_addresses. NULL: the command is no task of a VM that exists. */
+struct nic_undo {
+	char *guards, *addresses;
+};
+struct nic_undo nic_undo_before(const struct cluster *c, const Hv__Command *cmd);
+void nic_undo_done(struct nic_undo *undo);
+/* After the command was carried out: notes them in the data of its task, if that is a change. */
+void nic_undo_keep(struct cluster *c, const Hv__Command *cmd, const struct nic_undo *before);
+/* As any task ends. An attribute that another command has changed meanwhile stays. */
+void nic_undo_if_failed(struct cluster *c, struct vm *vm);
+
 #endif

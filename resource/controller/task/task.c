@@ -2,6 +2,7 @@
 #include "resource/controller/task/task.h"
 
 #include "resource/controller/access/quota.h"
+#include "resource/controller/network/network.h"
 #include "resource/controller/task/fill.h"
 #include "resource/controller/task/restore.h"
 #include "resource/controller/task/trash.h"
@@ -63,6 +64,7 @@ static void end(struct cluster *c, struct vm *vm)
 	struct vm *other = vm_get(c, t->other);
 
 	trash_end_answer(c, vm);
+	nic_undo_if_failed(c, vm);
 	journal(c, t->rc ? SEV_WARNING : SEV_NOTICE, "vm", vm->name, t->kind,
 		t->rc ? "not done" : "done", t->text ? t->text : t->summary);
 	op_note(c, op_get(c, t->op), t->codes);
