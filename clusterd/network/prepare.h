@@ -37,5 +37,8 @@ enum hv_rc prepare_addresses_of_revert(const struct cluster *c, const struct vm 
 /* For any prepared command, if it adds a VM or restores one in place. */
 enum hv_rc prepare_addresses_of_vm(const struct cluster *c, Hv__Command *cmd,
 				   struct command_plan *plan);
+/* For a command after which the network has no DHCP server. */
+void warn_of_ending_leases(const struct cluster *c, const struct network *net,
+			   struct command_plan *plan);
 
 #endif

@@ -102,8 +102,8 @@ static enum hv_rc check_subnet(struct address_search *s, const struct subnets *o
 		    plan, hv_xasprintf("VM %s has %s, so it becomes the gateway, and may route",
 				       router->vm->name, ip_text(&router->ip).text));
 	if (!is_first &&
-	    (has_new_gateway ||
-	     (was.server.family && ip_compare(&s->subnet.server, &was.server) != 0)) &&
+	    (has_new_gateway || (was.server.family && s->subnet.server.family &&
+				 ip_compare(&s->subnet.server, &was.server) != 0)) &&
 	    given_address_count(s->c, s->net->name))
 		command_plan_warn(
 		    plan,
@@ -130,6 +130,20 @@ static void warn_of_losses(const struct cluster *c, const struct network *net,
 	warn(
 	    plan, &losers,
 	    "these VMs lose an address, and get another one by 'hvcluster nic set VM NIC ip=auto'");
+}
+
+void warn_of_ending_leases(const struct cluster *c, const struct network *net,
+			   struct command_plan *plan)
+{
+	const struct given_address *given;
+	struct told clients = {0};
+
+	for (size_t i = 0; net->subnets.dhcp && (given = given_address_at(c, net->name, i)); i++)
+		if (given->ip.family == given_address_at(c, net->name, 0)->ip.family)
+			note(&clients, given->vm);
+	warn(plan, &clients,
+	     "the DHCP and name server ends, so guests that use it LOSE THEIR ADDRESSES within an "
+	     "hour");
 }
 
 static void warn_of_others(const struct subnets *old, const struct subnets *next,
@@ -209,6 +223,8 @@ enum hv_rc prepare_network_add(const struct cluster *c, const Hv__NetworkAdd *ad
 	rc = rc == HV_OK ? check_subnet(&search, before, AF_INET6, plan) : rc;
 	if (rc == HV_OK && add->subnets->force)
 		warn_of_losses(c, &net, plan);
+	if (rc == HV_OK && old && !next.dhcp)
+		warn_of_ending_leases(c, old, plan);
 	if (rc == HV_OK && !net.vni)
 		warn_of_others(before, &next, plan);
 	return rc;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/command_plan.h"
 
+#include "base/text.h"
 #include "proto/message.h"
 
 #include <stdarg.h>
@@ -14,11 +15,23 @@ enum hv_rc command_refuse_closed(const struct cluster *c, enum gate gate, struct
 	return HV_REFUSED;
 }
 
+static bool has_warning(const char *all, const char *one)
+{
+	for (const char *at = all; at; at = strstr(at, "; "), at = at ? at + 2 : NULL) {
+		const char *rest = text_after(at, one);
+
+		if (rest && (!*rest || *rest == ';'))
+			return true;
+	}
+	return false;
+}
+
+/* Several NICs or subnets may have the same one. */
 void command_plan_warn(struct command_plan *plan, char *text)
 {
 	_cleanup_free_ char *before = plan->warning, *more = text;
 
-	if (!more)
+	if (!more || has_warning(before, more))
 		plan->warning = steal_ptr(before);
 	else
 		plan->warning = before ? hv_xasprintf("%s; %s", before, more) : steal_ptr(more);

@@ -2,6 +2,7 @@
 #include "clusterd/requests/network_use.h"
 
 #include "base/text.h"
+#include "clusterd/network/prepare.h"
 #include "clusterd/requests/vm_xml.h"
 #include "hypervisor/xml/tree.h"
 #include "proto/message.h"
@@ -102,6 +103,8 @@ enum hv_rc prepare_network_remove(const struct cluster *c, const Hv__NetworkRemo
 		    may_stay ? "; with " OPT("--force") " the VMs stay on the bridge" : "");
 		return HV_REFUSED;
 	}
+	if (net && remove->force && !net->vlan && !net->vni)
+		warn_of_ending_leases(c, net, plan);
 	return HV_OK;
 }
 

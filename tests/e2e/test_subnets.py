@@ -227,6 +227,14 @@ def test_what_cuts_a_guest_off_says_so(site):
     for network in "other", "back":
         assert "cut off" in site.run(f"nic set web 1 network={network} --wait")
     assert "another MTU" in site.refusal("nic set web 1 network=lan --dry-run")
+    before = site.cluster.json("nic", "list", "web")["nics"]
+    told = site.refusal("nic set web 1 network=lan guard=off addresses=10.9.0.99 --skip-host-check --wait")
+    assert "another MTU" in told and "all the same" not in told and site.cluster.json("nic", "list", "web")["nics"] == before
+    assert "LOSE THEIR ADDRESSES within an hour: seeded, web" in site.run("network set back --dhcp off --dry-run")
+    site.run("network set lan --dhcp on")
+    assert "LOSE THEIR ADDRESSES within an hour: untold" in site.run("network remove lan --force --dry-run")
+    site.run("network set back --subnet fd00:7::/64", "nic set web 1 ip=auto --wait")
+    assert site.run("network set back --gateway 10.0.7.1,fd00:7::1 --dry-run").count("keep the former gateway") == 1
     assert site.run("network set lan --subnet fd00:9::/64 --dry-run").count("untold") == 1
 
 
