@@ -23,7 +23,7 @@ COMMAND("project", "enforce", "PROJECT", "give a project's present limits to all
 	"that an administrator has set on one disk, interface or VM stays, and a looser one is lowered.",
 	1, 1, OPTIONS(ACTS, OPT_SKIP_HOST_CHECK), SENDS_COMMAND(VM_TASK), cmd_project_enforce, .waits = true, ANSWER(json_bulk))
 COMMAND("project", "remove", "PROJECT", "forget a project without VMs, and the grants on it",
-	"The backups of its removed VMs stay, for those who have a role on the cluster.",
+	"Its firewall groups are deleted. The backups of its removed VMs stay, for those who have a role on the cluster.",
 	1, 1, OPTIONS(SHOWS), SENDS_COMMAND(PROJECT_REMOVE), cmd_project_remove, ANSWER(json_accepted))
 COMMAND("project", "assign", "PROJECT VM...", "put VMs into a project, with their backups and history",
 	"This may leave the project above its quota. It also measures the VMs' disks, so repeat it after a change that\n"

@@ -44,7 +44,7 @@ enum hv_rc prepare_upgrade_finish(const struct cluster *c, const Hv__UpgradeFini
 				  struct command_plan *plan);
 
 /* ---- prepare_vm.c */
-/* For any prepared command, if it adds or exports a VM, or changes its groups or guards. */
+/* For any prepared command, if it adds or exports a VM, changes its groups or guards, or removes a project. */
 enum hv_rc prepare_firewall_of_vms(const struct cluster *c, Hv__Command *cmd,
 				   struct command_plan *plan);
 /* Refuses a filtered VM, which may be a draft, if this definition has a NIC that cannot be filtered. */

@@ -243,6 +243,29 @@ static enum hv_rc check_new(const struct cluster *c, const Hv__Command *cmd, con
 	return firewall_check_definition(c, draft, add->xml, plan);
 }
 
+/* The brain removes them with the project (firewall_forget_project()). */
+static void warn_of_project_groups(const struct cluster *c, const char *project,
+				   struct command_plan *plan)
+{
+	const struct firewall *f = cluster_firewall(c);
+	_cleanup_buffer_ struct buffer own = {0}, selecting = {0};
+
+	for (const struct firewall_group *g = f->groups; g < f->groups + f->n_groups; g++)
+		if (firewall_belongs_to(g->name, project))
+			buffer_join(&own, ", ", "%s", g->name);
+		else if (texts_have(g->projects, g->n_projects, project))
+			buffer_join(&selecting, ", ", "%s", g->name);
+	if (own.len)
+		command_plan_warn(
+		    plan, hv_xasprintf("the project's firewall groups are deleted with it: %.300s",
+				       own.data));
+	if (selecting.len)
+		command_plan_warn(plan,
+				  hv_xasprintf("these firewall groups no longer select it, nor "
+					       "a later project of its name: %.300s",
+					       selecting.data));
+}
+
 enum hv_rc prepare_firewall_of_vms(const struct cluster *c, Hv__Command *cmd,
 				   struct command_plan *plan)
 {
@@ -256,6 +279,8 @@ enum hv_rc prepare_firewall_of_vms(const struct cluster *c, Hv__Command *cmd,
 			return command_refuse_closed(c, GATE_FIREWALL, plan);
 	if (IS(VM_SET))
 		return check_set(c, cmd->vm_set, plan);
+	if (IS(PROJECT_REMOVE))
+		warn_of_project_groups(c, cmd->project_remove->name, plan);
 	if (IS(VM_TASK) && strcmp(cmd->vm_task->kind, "export") == 0)
 		fill_export(c, cmd->vm_task);
 	return IS(PROJECT_ASSIGN) ? check_assign(c, cmd->project_assign, plan) : HV_OK;

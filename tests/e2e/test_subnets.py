@@ -269,6 +269,15 @@ def test_a_second_project_on_a_network_is_said_to_end_its_names(site):
         assert warns(line), line
     for line in "project assign red free", "project assign blue web free", "nic add web back", "nic add free back":
         assert not warns(line), line
+    site.run("vm start web --wait")
+    web = Guest(site.lab, "web")
+    assert web.lease() and web.resolves(SERVER, "web.back.internal")
+    site.run("project assign blue free")
+    soon(lambda: not web.resolves(SERVER, "web.back.internal"), "a lease keeps no name")
+
+    site.run("project add green", "firewall add green:own --allow ssh", "firewall add all --project green --allow ssh")
+    told = site.run("project remove green --dry-run")
+    assert "deleted with it: green:own" in told and "a later project of its name: all" in told
 
 
 @pytest.mark.hosts(1)
