@@ -330,4 +330,22 @@ static inline void power_cut(struct world *site)
 		report(site, id, "");
 }
 
+/* The first `hosts` hosts give this verdict. */
+static inline void west_judges_web1(hv_node_id hosts, char *obstacle)
+{
+	Hv__VmFitness verdict = HV__VM_FITNESS__INIT, *list = &verdict;
+	Hv__FitnessSeen seen = HV__FITNESS_SEEN__INIT;
+	Hv__Event ev = HV__EVENT__INIT;
+
+	verdict.uuid = vm(west, "web1")->uuid;
+	verdict.definition = vm_definition(vm(west, "web1"));
+	verdict.obstacle = obstacle;
+	seen.n_vms = 1;
+	seen.vms = &list;
+	ev.body_case = HV__EVENT__BODY_FITNESS_SEEN;
+	ev.fitness_seen = &seen;
+	for (hv_node_id id = 1; id <= hosts; id++)
+		step(west, &ev, id);
+}
+
 #endif

@@ -155,23 +155,54 @@ Test(replica_switch, a_handover_needs_rounds_that_work)
 
 Test(replica_switch, a_handover_is_refused_if_no_host_there_could_start_the_vm)
 {
-	Hv__VmFitness verdict = HV__VM_FITNESS__INIT, *list = &verdict;
-	Hv__FitnessSeen seen = HV__FITNESS_SEEN__INIT;
-	Hv__Event ev = HV__EVENT__INIT;
-
-	verdict.uuid = vm(west, "web1")->uuid;
-	verdict.definition = vm_definition(vm(west, "web1"));
-	verdict.obstacle = "bridge br7 does not exist";
-	seen.n_vms = 1;
-	seen.vms = &list;
-	ev.body_case = HV__EVENT__BODY_FITNESS_SEEN;
-	ev.fitness_seen = &seen;
-	for (hv_node_id id = 1; id <= 3; id++)
-		step(west, &ev, id);
+	west_judges_web1(3, "bridge br7 does not exist");
 	sites_talk();
 	replica_switch(east, HOW(PLANNED), "web1");
 	assert_refused(HV_NO_CAPACITY, "br7");
 	cr_assert_eq(cluster_peer_site(east->c, "west")->without_room, 1);
+}
+
+/* As after a last round with a new definition, west lacks verdicts. */
+static hv_op_id hand_over_changed_web1(void)
+{
+	hv_op_id id;
+	uint64_t round;
+
+	west_judges_web1(1, "");
+	id = replica_switch(east, HOW(PLANNED), "web1");
+	all_succeed(east);
+	round = sends_last_round(east, "web1");
+	sites_talk();
+	keeper_closes(west, "web1", round);
+	return id;
+}
+
+Test(replica_switch, a_vm_that_its_last_round_makes_unfit_is_given_back)
+{
+	hv_op_id id = hand_over_changed_web1();
+
+	assert_role(west, "web1", TAKING_OVER);
+	west_judges_web1(3, "bridge br7 does not exist");
+	assert_role(west, "web1", COPY);
+	sites_talk();
+	cr_assert(op(east, id)->rc == HV_FAILED && strstr(op(east, id)->text, "br7"));
+	keeper_closes(east, "web1", 0);
+	assert_role(east, "web1", SOURCE);
+	cr_assert_eq(vm(east, "web1")->state, VM_STARTING);
+}
+
+Test(replica_switch, a_changed_vm_is_taken_with_the_verdicts)
+{
+	hand_over_changed_web1();
+	west_judges_web1(3, "");
+	assert_role(west, "web1", SOURCE);
+}
+
+Test(replica_switch, a_changed_vm_is_taken_if_no_verdict_comes)
+{
+	hand_over_changed_web1();
+	tick(west, 15000);
+	assert_role(west, "web1", SOURCE);
 }
 
 Test(replica_switch, a_handover_is_refused_if_the_vm_needs_a_stopped_one_there)

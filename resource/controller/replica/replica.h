@@ -95,6 +95,8 @@ void replica_end(struct cluster *c, struct vm *vm, const char *cause);
 void replica_follow_word(struct cluster *c, struct vm *vm);
 /* Calls a TAKING_OVER off. A VM that was given away before still is. */
 void replica_stay_copy(struct cluster *c, struct vm *vm, enum hv_rc rc, const char *cause);
+/* Is this a handover after which the VM must start here? If it cannot, the VM is given back. */
+bool replica_takes_running_vm(const struct cluster *c, const struct vm_replica *r);
 /* Of a VM that is TAKING_OVER, once its keeper has closed and released the copy. */
 void replica_take(struct cluster *c, struct vm *vm);
 

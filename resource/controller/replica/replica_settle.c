@@ -4,12 +4,14 @@
 #include "resource/controller/host_copy/host_copy.h"
 #include "resource/controller/replica/last_round.h"
 #include "resource/controller/replica/replica.h"
+#include "resource/placement/fitness.h"
 #include "resource/state/journal.h"
 #include "resource/state/operation.h"
 
 #define OTHERS_US (120 * HV_US_PER_S) /* for which a start waits for the other VMs of a failover */
 #define FAILED_ROUND_US (60 * HV_US_PER_S) /* for which a last round that keeps failing is tried */
 #define CLEAN_US (30 * HV_US_PER_S)	   /* for which the removal of bitmaps is waited for */
+#define VERDICTS_US (15 * HV_US_PER_S)	   /* for which a handover waits for the hosts' verdicts */
 
 /* ---- handing over */
 
@@ -68,6 +70,17 @@ static void settle_handover(struct cluster *c, struct vm *first)
 }
 
 /* ---- taking over */
+
+/* Until when the hosts may judge a definition that has changed since their verdicts; 0: none is awaited. */
+static uint64_t verdicts_deadline_us(const struct cluster *c, const struct vm *vm)
+{
+	uint64_t until_us = vm->replica->role_us + VERDICTS_US;
+
+	return replica_takes_running_vm(c, vm->replica) && c->now_us < until_us &&
+		       vm->fitness.checked && fitness_awaited(c, vm)
+		   ? until_us
+		   : 0;
+}
 
 static bool others_are_taking_over(const struct cluster *c, const struct vm_replica *r)
 {
@@ -177,7 +190,8 @@ static void settle_vm(struct cluster *c, struct vm *vm)
 	if (r->role == ROLE(HANDING_OVER))
 		settle_handover(c, vm);
 	replica_keeper_settle(c, vm);
-	if (r->role == ROLE(TAKING_OVER) && r->closed && !r->keeper && !replica_is_overtaken(r))
+	if (r->role == ROLE(TAKING_OVER) && r->closed && !r->keeper && !replica_is_overtaken(r) &&
+	    !verdicts_deadline_us(c, vm))
 		replica_take(c, vm);
 	/* A task or a cancelled request may have set the intent. */
 	if (!role_may_run(r->role))
@@ -245,7 +259,7 @@ static uint64_t step_deadline_us(const struct cluster *c, const struct vm *vm)
 		first = deadline_sooner(first, r->role_us + OTHERS_US);
 	if (r->role == ROLE(NONE) && !r->keeper)
 		first = deadline_sooner(first, r->role_us + CLEAN_US);
-	return first;
+	return deadline_sooner(first, verdicts_deadline_us(c, vm));
 }
 
 uint64_t replicas_deadline_us(const struct cluster *c)

@@ -4,7 +4,9 @@
 #include "resource/controller/task/task_kind.h"
 #include "resource/controller/vm/vm_machine.h"
 #include "resource/placement/backup_host.h"
+#include "resource/placement/replica_host.h"
 #include "resource/state/copy_doubt.h"
+#include "resource/state/firewall.h"
 #include "resource/state/journal.h"
 #include "resource/state/level.h"
 #include "resource/state/operation.h"
@@ -240,10 +242,34 @@ void replica_follow_word(struct cluster *c, struct vm *vm)
 
 /* ---- taking over */
 
-static void give_back(struct cluster *c, struct vm *vm)
+bool replica_takes_running_vm(const struct cluster *c, const struct vm_replica *r)
+{
+	return r->role == ROLE(TAKING_OVER) && r->round && r->round != REPLICA_NO_ROUND &&
+	       r->started && !r->stay_stopped && gate_open(c, GATE_CONSEQUENCES);
+}
+
+/*
+ * The other site has checked its handover against an older word, and the last round may have brought another
+ * definition. NULL: the VM can run here, or is not meant to.
+ */
+static char *why_unfit_for_handover(const struct cluster *c, const struct vm *vm)
+{
+	_cleanup_free_ char *group = NULL;
+	const char *obstacle;
+
+	if (!replica_takes_running_vm(c, vm->replica))
+		return NULL;
+	obstacle = replica_start_obstacle(c, vm);
+	if (obstacle)
+		return hv_xasprintf("it could not start: %s", obstacle);
+	group = firewall_first_lacking(c, vm);
+	return group ? hv_xasprintf("it would pass no packet without firewall group %s", group)
+		     : NULL;
+}
+
+static void give_back(struct cluster *c, struct vm *vm, const char *why)
 {
 	struct vm_replica *r = vm->replica;
-	const char *why = "the replica lacks the last sync";
 
 	replica_move(c, vm, ROLE(COPY), r->term + 1, SEV_WARNING, why);
 	r->round = REPLICA_NO_ROUND;
@@ -266,11 +292,15 @@ void replica_take(struct cluster *c, struct vm *vm)
 {
 	struct vm_replica *r = vm->replica;
 	uint64_t age_s = (replica_age_ms(c, r, c->now_us) + 999) / 1000;
-	_cleanup_free_ char *cause = NULL;
+	_cleanup_free_ char *cause = NULL, *unfit = why_unfit_for_handover(c, vm);
 
 	if (r->round && r->round != REPLICA_NO_ROUND &&
 	    (!r->whole || r->closed_round != r->round)) {
-		give_back(c, vm);
+		give_back(c, vm, "the replica lacks the last sync");
+		return;
+	}
+	if (unfit) {
+		give_back(c, vm, unfit);
 		return;
 	}
 	r->whole = copy_is_accepted(r);
