@@ -151,6 +151,29 @@ static enum client_result send_held(struct cli *cli, struct plan_trial how,
 	return result;
 }
 
+enum hv_rc dry_run_check_later(struct cli *cli, const Hv__Command *command)
+{
+	Hv__ControlRequest request = HV__CONTROL_REQUEST__INIT;
+	Hv__TryRequest trial = HV__TRY_REQUEST__INIT;
+	_cleanup_response_ Hv__ControlResponse *r = NULL;
+	_cleanup_free_ char *text = NULL, *hint = NULL;
+	const Hv__TryObstacle *o;
+
+	trial.command = (Hv__Command *)command;
+	request.version = HV_IPC_VERSION;
+	request.body_case = HV__CONTROL_REQUEST__BODY_TRY_COMMAND;
+	request.try_command = &trial;
+	if (client_ask(&cli->client, cli->service, &request, TRIAL_MS, &r) != CLIENT_ANSWERED ||
+	    r->body_case != HV__CONTROL_RESPONSE__BODY_TRY_COMMAND || !r->try_command->n_obstacles)
+		return HV_OK;
+	o = r->try_command->obstacles[0];
+	if (o->rc != HV_REFUSED && o->rc != HV_BUSY)
+		return HV_OK;
+	text = wording_text(o->wording, o->text);
+	hint = wording_hint(o->wording, o->hint);
+	return cli_fail(cli, (enum hv_rc)o->rc, hint, AS_WORDED, text);
+}
+
 static void tell_obstacles(struct cli *cli, const Hv__TryResponse *tried)
 {
 	for (size_t i = 0; i < tried->n_obstacles; i++) {

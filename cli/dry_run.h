@@ -37,6 +37,11 @@ void dry_run_collect(void);
 size_t dry_run_held(void);
 /* Call before any write that is no request to clusterd. HV_TRIED: the dry run ends here. */
 enum hv_rc dry_run_before_write(void);
+/*
+ * Also in a real command, before a write that only makes sense if a later command is accepted. Tries that command, or a
+ * stand-in, and fails as it would if the state of its objects forbids it. A trial that cannot be had is no obstacle.
+ */
+enum hv_rc dry_run_check_later(struct cli *cli, const Hv__Command *command);
 /* The real command would fail with `rc` here, but the dry run goes on. */
 void dry_run_obstacle(struct cli *cli, enum hv_rc rc, const char *hint, const char *fmt, ...)
     _printf_(4, 5);

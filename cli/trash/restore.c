@@ -4,6 +4,7 @@
 #include "cli/trash/trash.h"
 
 #include "base/text.h"
+#include "cli/dry_run.h"
 #include "cli/inventory/newer.h"
 #include "cli/output/notice.h"
 #include "cli/access/projects.h"
@@ -265,6 +266,35 @@ static Hv__VmChange *attachment_of(const struct home *h, const Hv__TrashDisk *di
 	return change;
 }
 
+/* The disk stays in the trash if its VM takes none. Only its host knows the disk's name, so a stand-in is tried. */
+static enum hv_rc check_takes_disk(struct cli *cli, const Hv__TrashEntry *e, const struct home *h)
+{
+	const char *place = e->n_places ? e->places[0] : "";
+	bool is_file = *place == '/';
+	_cleanup_free_ char *source = hv_xasprintf("%s/trash-%s", is_file ? place : "pool", e->id);
+	Hv__TrashDisk disk = HV__TRASH_DISK__INIT;
+	_cleanup_message_ Hv__VmChange *change = NULL;
+	Hv__Command command = HV__COMMAND__INIT;
+	Hv__VmTask task = HV__VM_TASK__INIT;
+	enum hv_rc rc;
+
+	if (!is_file && !h->storage)
+		return HV_OK;
+	disk.source = source;
+	disk.format = (char *)(is_file ? "qcow2" : "raw");
+	disk.bus = (char *)"virtio";
+	change = attachment_of(h, &disk);
+	task.name = h->vm->name;
+	task.kind = (char *)"change";
+	task.summary = change->verb;
+	task.data = message_pack(&change->base);
+	command.body_case = HV__COMMAND__BODY_VM_TASK;
+	command.vm_task = &task;
+	rc = dry_run_check_later(cli, &command);
+	free(task.data.data);
+	return rc;
+}
+
 static enum hv_rc restore_disk(struct cli *cli, Hv__TrashEntry *e, const struct home *h)
 {
 	_cleanup_free_ char *summary =
@@ -371,6 +401,8 @@ enum hv_rc cmd_trash_restore(struct cli *cli)
 	if (rc == HV_OK && home.vm && cli->options.start)
 		rc = cli_fail(cli, HV_USAGE, SAME_WITH("--swap") OR_ELSE SAME_WITHOUT("--start"),
 			      "attaching a disk starts no VM");
+	if (rc == HV_OK && home.vm)
+		rc = check_takes_disk(cli, e, &home);
 	if (rc == HV_OK && cli->options.swap)
 		rc = swap(cli, e);
 	else if (rc == HV_OK)

@@ -153,7 +153,12 @@ def test_a_removed_disk_returns_to_its_vm(storages, kind):
     vm.add_disk()
     vm.run_and_write()
     source = vm.source("vdb")
-    assert storages.restore(entry_in(storages.cluster.run("disk", "remove", "db", "vdb", "--delete").stdout))["name"] == "db"
+    entry = entry_in(storages.cluster.run("disk", "remove", "db", "vdb", "--delete").stdout)
+    do(storages, "vm lock db tool")
+    for options in ["--dry-run"], []:
+        refused(storages.cluster, "is locked", "trash", "restore", entry, *options)
+    do(storages, "vm unlock db")
+    assert storages.restore(entry)["name"] == "db"
     assert vm.source("vdb") == source
     vm.check(kind)
     storages.restore(entry_in(storages.cluster.run("disk", "remove", "db", "vdb", "--delete").stdout), "--as", "carrier")
