@@ -33,7 +33,7 @@
 	X(VM_SAVE,                 RUNS, EFFECT(VM_STOPS)) \
 	X(VM_TASK,                 ANYTHING, POWER | DISKS | EFFECT(VM_MOVES) | EFFECT(VM_REMOVED) | EFFECT(VM_REJOINS)) \
 	X(VM_SET,                  PLACES | BELONGS, 0) \
-	X(VM_LOCK,                 RUNS, 0) \
+	X(VM_LOCK,                 RUNS | TOPIC(REPLICAS), 0) \
 	X(GUEST_ACCESS,            0, 0) \
 	X(RULE_ADD,                PLACES | TOPIC(RULES), EFFECT(VM_LEAVES_RULE)) \
 	X(RULE_REMOVE,             PLACES | TOPIC(RULES), EFFECT(VM_LEAVES_RULE)) \

@@ -130,10 +130,10 @@ static char *remedy(const struct view *v, const struct vm *vm, bool automatic)
 	return view_str("");
 }
 
-/* NULL: the VM would fail over by itself. A task holds it now, but may end with its host. */
+/* NULL: the VM would fail over by itself. A task or a lock holds it now, but may end with its host. */
 static char *why_not_automatic(const struct view *v, const struct vm *vm)
 {
-	if (!vm->copy->host || (vm_in_task(vm) && view_forecast_restarts(v, vm)))
+	if (!vm->copy->host || ((vm_in_task(vm) || vm->lock) && view_forecast_restarts(v, vm)))
 		return NULL;
 	return copy_why_waiting(v->c, vm);
 }

@@ -42,15 +42,14 @@ static bool sends_rounds(const struct vm_replica *r)
 }
 
 static void add_ended(struct comparison *cmp, const struct vm *vm, const char *kind,
-		      const char *name, bool paused)
+		      const char *name, const char *why)
 {
 	_cleanup_free_ char *place = hv_xasprintf("%s%s", kind, name);
 
-	comparison_add(
-	    cmp, (struct found_effect){.kind = EFFECT_VM_LEAVES_REPLICATION,
-				       .vm = vm->name,
-				       .object = place,
-				       .detail = paused ? "the replication is paused" : NULL});
+	comparison_add(cmp, (struct found_effect){.kind = EFFECT_VM_LEAVES_REPLICATION,
+						  .vm = vm->name,
+						  .object = place,
+						  .detail = why});
 }
 
 static bool has_host_copy(const struct vm *vm)
@@ -58,16 +57,33 @@ static bool has_host_copy(const struct vm *vm)
 	return vm_copy_host(vm) && !vm->copy->rounds.settings.paused;
 }
 
+/* No sender reads a VM that another tool has (backup_host.h). NULL: the command has not given it to one. */
+static const char *newly_held(const struct vm *was, const struct vm *is)
+{
+	if (vm_held_outside(was) || !vm_held_outside(is))
+		return NULL;
+	return is->lock ? "no sync runs while the VM is locked"
+			: "no sync runs while the VM is not managed";
+}
+
 void compare_replicas(struct comparison *cmp)
 {
+	const char *paused = "the replication is paused";
+
 	EACH_KEPT_VM (cmp, was, is) {
 		const struct vm_replica *before = vm_replica(was), *after = vm_replica(is);
+		const char *held = newly_held(was, is);
 
 		if (sends_rounds(before) && !sends_rounds(after))
-			add_ended(cmp, is, "site ", before->site, after && after->settings.paused);
+			add_ended(cmp, is, "site ", before->site,
+				  after && after->settings.paused ? paused : NULL);
+		else if (sends_rounds(before) && held)
+			add_ended(cmp, is, "site ", before->site, held);
 		if (has_host_copy(was) && !has_host_copy(is))
 			add_ended(cmp, is, "", node_name(cmp->before, vm_copy_host(was)),
-				  vm_copy_host(is));
+				  vm_copy_host(is) ? paused : NULL);
+		else if (has_host_copy(was) && held)
+			add_ended(cmp, is, "", node_name(cmp->before, vm_copy_host(was)), held);
 	}
 }
 

@@ -675,6 +675,25 @@ Test(host_copy, the_list_agrees_with_the_protection_during_a_merge)
 	assert_fails_over();
 }
 
+Test(host_copy, the_list_agrees_with_the_protection_of_a_locked_vm)
+{
+	_cleanup_message_ Hv__ReplicaInfo *info = NULL;
+	Hv__Command cmd = HV__COMMAND__INIT;
+	Hv__VmLock lock = HV__VM_LOCK__INIT;
+
+	replicate("db", 300);
+	lock.name = "db";
+	lock.reason = "tool";
+	cmd.body_case = HV__COMMAND__BODY_VM_LOCK;
+	cmd.vm_lock = &lock;
+	command(w, &cmd);
+	info = listed();
+	cr_assert(DB->lock && is_protected());
+	cr_assert(info->automatic, "%s", info->text);
+	lose_host1(1000);
+	assert_fails_over();
+}
+
 Test(host_copy, a_copy_from_before_a_revert_starts_no_vm_unasked)
 {
 	replicate("db", 300);

@@ -50,6 +50,17 @@ Test(effects_replica, an_ended_replica_goes_to_the_trash_unless_it_is_purged)
 	expect_line(lines, "VM db loses data for good: the replica on host3\n");
 }
 
+Test(effects_replica, a_lock_stops_the_syncs)
+{
+	Hv__VmLock lock = HV__VM_LOCK__INIT;
+	const char *lines;
+
+	lock.name = "db";
+	lock.reason = "tool";
+	lines = TRIED(VM_LOCK, &lock);
+	expect_line(lines, "replicated to host3: no sync runs while the VM is locked\n");
+}
+
 Test(effects_replica, a_removal_goes_on_after_the_replica_is_deleted)
 {
 	Hv__VmFiles files = HV__VM_FILES__INIT;
