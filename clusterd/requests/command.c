@@ -343,7 +343,7 @@ static enum hv_rc prepare_node_join(const struct cluster *c, Hv__NodeJoin *join,
 	for (size_t i = 0; i < join->n_addresses; i++)
 		if (is_clusters_address(c, join->addresses[i], plan))
 			return HV_EXISTS;
-	command_plan_warn(plan, removal_warning(c, join->replaces));
+	command_plan_warn(plan, replacement_warning(c, join->replaces));
 	return ring_text_fill_for(&join->ring, join->name, join->addresses, join->n_addresses,
 				  plan);
 }

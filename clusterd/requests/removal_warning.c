@@ -3,6 +3,8 @@
 
 #include "base/text.h"
 #include "resource/placement/local_disks.h"
+#include "resource/state/cluster_priv.h"
+#include "resource/state/level.h"
 
 #include <string.h>
 
@@ -34,7 +36,7 @@ static char *vms_with(const struct cluster *c, const char *host,
 	return names.data;
 }
 
-char *removal_warning(const struct cluster *c, const char *host)
+static char *warning_of(const struct cluster *c, const char *host, const char *without_other_host)
 {
 	_cleanup_free_ char *disks = vms_with(c, host, local_host_name);
 	_cleanup_free_ char *replicas = vms_with(c, host, host_of_replica);
@@ -48,8 +50,19 @@ char *removal_warning(const struct cluster *c, const char *host)
 		    host, disks);
 	if (replicas)
 		buffer_join(&text, ". ",
-			    "%s has the replicas of %s: where no other host can keep one, the "
-			    "replication ends, and needs 'hvcluster replica add' again",
-			    host, replicas);
+			    "%s has the replicas of %s: where no other host can keep one, %s", host,
+			    replicas, without_other_host);
 	return text.data;
+}
+
+char *removal_warning(const struct cluster *c, const char *host)
+{
+	return warning_of(c, host, "the replication ends, and needs 'hvcluster replica add' again");
+}
+
+char *replacement_warning(const struct cluster *c, const char *host)
+{
+	if (!gate_open(c, GATE_CONSEQUENCES) || !c->tuning.copy_replace_us)
+		return removal_warning(c, host);
+	return warning_of(c, host, "the new machine gets it once it has the VM's local storage");
 }

@@ -10,5 +10,7 @@
 
 /* NULL: no VM has its current disks or its replica on that host. The caller frees. */
 char *removal_warning(const struct cluster *c, const char *host);
+/* The same for `host replace`. */
+char *replacement_warning(const struct cluster *c, const char *host);
 
 #endif

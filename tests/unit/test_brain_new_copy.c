@@ -206,6 +206,52 @@ Test(new_copy, a_removed_host_is_replaced_at_once)
 	cr_assert(vm_copy_host(DB) == 2 && !DB->copy->former.host);
 }
 
+static void host3_joins_anew(void)
+{
+	Hv__NodeJoin m = HV__NODE_JOIN__INIT;
+
+	m.replaces = (char *)"host3";
+	join_with(w, &(struct joiner){"t1", "secret", "host3", "10.0.0.3", "key"}, m);
+	cr_assert_eq(w->rc, HV_OK, "%s", w->text);
+}
+
+/* host2 takes no replica, as if the cluster had two hosts. */
+static void host3_leaves_for_its_replacement(void)
+{
+	replicate("db", 600);
+	node_drain(w, "host2");
+	remain("12");
+	fence_confirm(w, "host3");
+	token(w, "t1", "secret", 3600);
+	host3_joins_anew();
+	list_spreads(w, 2);
+	tick(w, 1);
+}
+
+Test(new_copy, a_new_machine_gets_the_replicas_that_no_other_host_takes)
+{
+	host3_leaves_for_its_replacement();
+	cr_assert_eq(vm_copy_host(DB), 3);
+	host3_joins_anew();
+	list_spreads(w, 2);
+	cr_assert(vm_copy_host(DB) == 4 && !DB->copy->former.host && !DB->copy->rounds.whole);
+	view(w, "124", "", false);
+	report(w, 4, "");
+	list_spreads(w, 3);
+	shows(4, 104);
+	answers("db", 4);
+	round_of("db");
+	cr_assert(DB->copy->rounds.whole && !DB->copy->new_copy);
+}
+
+Test(new_copy, the_replication_ends_if_the_replacement_is_given_up)
+{
+	host3_leaves_for_its_replacement();
+	node_remove(w, "host3");
+	tick(w, 1);
+	cr_assert_eq(vm_copy_host(DB), 0);
+}
+
 Test(new_copy, the_removal_of_a_host_names_the_replicas_there)
 {
 	_cleanup_free_ char *warning = NULL;

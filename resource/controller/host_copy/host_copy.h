@@ -54,7 +54,7 @@ void new_copy_begin(struct cluster *c, struct vm *vm, hv_node_id host, enum new_
 		    const char *why);
 /* Gives the former copy up. */
 void new_copy_end(struct cluster *c, struct vm *vm);
-/* False: no other host takes the copy. */
+/* False: no other host takes the copy, and no new machine replaces that host. */
 bool new_copy_for_removed_host(struct cluster *c, struct vm *vm);
 void new_copy_note_room(struct cluster *c, struct vm *vm, bool no_room);
 void new_copy_settle(struct cluster *c, struct vm *vm);

@@ -96,17 +96,31 @@ static const struct node *former_host(const struct cluster *c, const struct host
 		   : cluster_node(c, k->former.host);
 }
 
+/* The new machine of a `host replace`, until it has joined; 0: there is none. */
+static hv_node_id joining_successor(const struct cluster *c)
+{
+	for (size_t i = 0; i < c->n_nodes; i++)
+		if (c->nodes[i]->replaces && c->list.change == LIST_JOIN &&
+		    c->list.node == c->nodes[i]->id)
+			return c->nodes[i]->id;
+	return 0;
+}
+
 bool new_copy_for_removed_host(struct cluster *c, struct vm *vm)
 {
 	const struct node *former = former_host(c, vm->copy);
 	hv_node_id host = replaces(c) && !c->sites.still ? copy_host_pick(c, vm) : 0;
+	bool awaits_successor = replaces(c) && !c->sites.still && gate_open(c, GATE_CONSEQUENCES);
 
 	if (former && (!host || node_reachable(former)))
 		host = former->id;
+	if (!host && awaits_successor)
+		host = joining_successor(c);
 	if (host)
 		new_copy_begin(c, vm, host, NEW_COPY_QUEUED,
 			       "the replica's host has left the cluster");
-	return host != 0;
+	/* The state keeps a host that has left only while its replacement may go on. */
+	return host || (awaits_successor && cluster_node(c, vm->copy->host));
 }
 
 /* The state has neither the hosts' free space nor the size of the data, so only an attempt tells. */
