@@ -16,6 +16,7 @@
 #include "hypervisor/definition/originals.h"
 #include "hypervisor/migration/carry.h"
 #include "hypervisor/migration/replaced_disk.h"
+#include "hypervisor/running/job_lock.h"
 #include "hypervisor/network/networks.h"
 #include "hypervisor/query/query.h"
 #include "hypervisor/running/firmware_watch.h"
@@ -376,6 +377,8 @@ enum hv_rc query_move_check(struct query *q, const Hv__MoveCheckQuery *request,
 		return query_fail(q, HV_OBSTACLE, NULL,
 				  "libvirt does not migrate a guest that is paused by an I/O "
 				  "error: repair its storage, or make room there");
+	if (!restarts && job_lock_is_lost(q->domain))
+		return query_fail(q, HV_OBSTACLE, NULL, JOB_LOCK_LOST_TEXT);
 	why = restarts ? NULL : obstacle_of_disks(q);
 	if (why)
 		return query_fail(q, HV_OBSTACLE, NULL, "%s", why);

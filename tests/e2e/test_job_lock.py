@@ -42,6 +42,8 @@ def test_a_lost_backup_job_names_its_cure(lab, cluster):
     backups.take(VM)
     host, other = hosts(lab)
     lose_backup_job(lab, cluster, host)
+    plan = cluster.run("vm", "migrate", VM, other, "--dry-run", check=False)
+    assert plan.returncode and CURE in plan.stdout + plan.stderr
     for command in ("migrate", VM, other), ("save", VM), ("snapshot-create", VM, "one"), ("backup", VM):
         done = cluster.run("vm", *command, "--wait", check=False)
         assert done.returncode and CURE in done.stdout + done.stderr, command
