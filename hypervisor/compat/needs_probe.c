@@ -15,6 +15,7 @@
 #include "hypervisor/compat/host_cpu.h"
 #include "hypervisor/host/apparmor.h"
 #include "hypervisor/network/networks.h"
+#include "hypervisor/running/qemu_proc.h"
 #include "hypervisor/storage/file_use.h"
 #include "hypervisor/storage/pool_listing.h"
 #include "hypervisor/storage/pool_place.h"
@@ -70,6 +71,13 @@ static char *lack_missing(struct need *n, const char *advice)
 
 /* ---- paths */
 
+/* The VM itself opens its paths here while it migrates or fails over to its replica. */
+static bool is_own_use(const struct need *n)
+{
+	return strncmp(n->use, USE_VACANT, strlen(USE_VACANT)) == 0 &&
+	       qemu_proc_find(n->use + strlen(USE_VACANT)) != 0;
+}
+
 /* NULL: a volume that is no file here. */
 static char *path_of(const struct need *n)
 {
@@ -112,7 +120,7 @@ static void probe_paths(struct need_list *list)
 		asked[i]->codes = (uint32_t)strtoul(line, &line, 10);
 		asked[i]->seen = *line == *USE_SEEN ? strtoull(line + 1, &line, 10) : 0;
 		line += *line == ' ';
-		asked[i]->obstacle = lack_if(*line, asked[i], line);
+		asked[i]->obstacle = lack_if(*line && !is_own_use(asked[i]), asked[i], line);
 	}
 	for (size_t i = 0; i < 2 * count; i++)
 		free(argv[2 + i]);

@@ -453,11 +453,15 @@ void needs_read_next_on_copy(xmlDocPtr doc, const struct kept_list *kept, struct
 {
 	_cleanup_message_ Hv__CanRunQuery *start = MESSAGE_NEW(can_run_query);
 	_cleanup_free_ struct kept *borrowed = hv_xcalloc(kept->count + 1, sizeof(*borrowed));
+	_cleanup_free_ char *uuid = xpath_first(doc, "/domain/uuid");
+	_cleanup_free_ char *vacant = hv_xasprintf(USE_VACANT "%s", uuid ? uuid : "");
 	struct kept_list rest = {.at = borrowed};
 
 	for (const struct kept *k = kept->at; k < kept->at + kept->count; k++) {
 		if (kept_dies_with_vm(k))
 			MESSAGE_APPEND(start, new_files, hv_xstrdup(k->path));
+		if (kept_dies_with_vm(k) && k->kind == KEPT_DISK && !k->seed)
+			needs_add_used(list, NEED_FILE, k->path, vacant);
 		/* The copy has the data of a disk's bases, too. */
 		if (k->kind != KEPT_BASE || !disk_is_own(device_find(doc, k->target)))
 			rest.at[rest.count++] = *k;

@@ -203,6 +203,20 @@ static bool has_changed(const char *path, const char *stamp)
 	return changed;
 }
 
+/* A second name is that of a migration's link to the replica, whose keeper has it open. */
+static char *lack_vacancy(const char *path)
+{
+	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+	_cleanup_close_ int fd = open_image(path);
+	struct stat st;
+
+	return fd >= 0 && fstat(fd, &st) == 0 && st.st_nlink == 1 &&
+		       fcntl(fd, F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK
+		   ? hv_xstrdup(
+			 "is in the replica's way, and in use: stop its guest, and move it away")
+		   : NULL;
+}
+
 static bool has_letter(const char *use, const char *letter)
 {
 	return memchr(use, *letter, strcspn(use, USE_AS));
@@ -278,6 +292,10 @@ char *path_lack(struct path_user *known, const char *letters, const char *path, 
 	struct statx st = {0};
 
 	*ret_codes = 0;
+	if (has_letter(letters, USE_VACANT)) {
+		leave_user(known);
+		return lack_vacancy(path);
+	}
 	if (use.user) {
 		user = user_of(known, letters);
 		user.gets_files &= !has_letter(letters, USE_OWNER);

@@ -14,6 +14,8 @@
 #define USE_OWNER "o" /* the definition forbids libvirt to change its owner */
 #define USE_STAMP "@" /* it is an original, and must have the "BYTES:WRITTEN_NS" that follow */
 #define USE_AS "="
+/* Alone, before the VM's UUID: a replica's file will take the path. It may be missing, but no other guest may have it open. */
+#define USE_VACANT "v" USE_AS
 /*
  * Before the letters, and after the codes of the answer: a number for what the former probe has seen of the file, or 0.
  * The header of a file that is provably unchanged is then not read again.

@@ -1,5 +1,6 @@
 """VMs on local storage with a copy on another host (doc/guide/replicas.md)."""
 
+import fcntl
 import re
 import shlex
 import time
@@ -69,6 +70,14 @@ def old_disks(lab, host):
 def test_a_vm_fails_over_to_its_copy(lab, cluster):
     db = replicated(cluster, "--max-loss", "10m")
     assert "replica on host2" in wait_protection(cluster, "protected")
+    namesake = on_host(lab, "host2", db.disks[0])
+    namesake.write_bytes(bytes(512))
+    with namesake.open("rb") as foreign_guest:
+        fcntl.lockf(foreign_guest, fcntl.LOCK_SH, 1, 101)
+        assert "in the replica's way" in wait_protection(cluster, "unprotected")
+        assert "stays down" in cluster.run("what-if", "lose", "host1", check=False).stdout
+    namesake.unlink()
+    wait_protection(cluster, "protected")
     assert "on its replica" in cluster.run("what-if", "lose", "host1").stdout
     cut(cluster, "host1")
     assert db.check() == "host2"
