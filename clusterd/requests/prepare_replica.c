@@ -13,6 +13,7 @@
 #include "resource/controller/vm/vm_devices.h"
 #include "resource/placement/copy_host.h"
 #include "resource/placement/local_disks.h"
+#include "resource/placement/replica_host.h"
 #include "resource/state/level.h"
 #include "resource/state/network.h"
 #include "resource/state/stock.h"
@@ -398,13 +399,23 @@ static char *lacks_keeper(const struct cluster *c, const struct vm *vm)
 	    vm->name);
 }
 
+/* A handover is refused for this. A failover goes on, since the VM can be changed afterwards. */
+static char *stays_down(const struct cluster *c, const struct vm *vm)
+{
+	const struct vm_replica *r = vm->replica;
+	const char *why =
+	    r->role == ROLE(COPY) && r->whole && r->started ? replica_start_obstacle(c, vm) : NULL;
+
+	return why ? hv_xasprintf("VM %s could not start at this site: %s", vm->name, why) : NULL;
+}
+
 enum hv_rc prepare_replica_switch(const struct cluster *c, const Hv__ReplicaSwitch *cmd,
 				  struct command_plan *plan)
 {
 	const struct peer_site *s = cluster_peer_site(c, cmd->site);
 	const struct set *vms = &cluster_peer_sites(c)->vms;
 	bool planned = cmd->how == HV__REPLICA_SWITCH__HOW__PLANNED;
-	char *devices = NULL, *room = NULL, *waits = NULL;
+	char *devices = NULL, *room = NULL, *waits = NULL, *down = NULL;
 	size_t starting = 0;
 
 	if (cmd->how == HV__REPLICA_SWITCH__HOW__DISCARD)
@@ -425,8 +436,11 @@ enum hv_rc prepare_replica_switch(const struct cluster *c, const Hv__ReplicaSwit
 			room = may_lack_room(c, vm);
 		if (!planned && !waits)
 			waits = lacks_keeper(c, vm);
+		if (!planned && !cmd->stay_stopped && !down)
+			down = stays_down(c, vm);
 	}
 	command_plan_warn(plan, waits);
+	command_plan_warn(plan, down);
 	command_plan_warn(plan, room);
 	command_plan_warn(plan, devices);
 	return HV_OK;

@@ -159,7 +159,7 @@ static void explain(const struct view *v, const struct vm *vm, enum standing sta
 					 role_receives(r->role) ? ", at the other site" : "");
 	} else if (standing != GOOD || r->role != ROLE(SOURCE) || r->problem || r->their_problem) {
 		i->text = view_str(why			? why
-				   : standing == BEHIND ? "no sync has been completed"
+				   : standing == BEHIND ? "no sync has been completed lately"
 							: "");
 		if (role_sends(r->role) && vm->state == VM_STOPPED && vm->find_overlays)
 			i->remedy =

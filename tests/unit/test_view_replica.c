@@ -240,6 +240,18 @@ Test(view_replica, a_failover_of_a_site_says_which_vm_it_leaves_out)
 	cr_assert(strstr(plan.warning, "VM new is left out"));
 }
 
+Test(view_replica, a_failover_says_which_vm_could_not_start)
+{
+	Hv__ReplicaSwitch all = {.how = HOW(UNPLANNED), .site = "east", .stay_stopped = true};
+
+	west_judges_web1(3, "bridge br7 does not exist");
+	prepare_replica_switch(west->c, &all, &plan);
+	cr_assert_null(plan.warning);
+	all.stay_stopped = false;
+	prepare_replica_switch(west->c, &all, &plan);
+	cr_assert(plan.warning && strstr(plan.warning, "VM web1 could not start at this site"));
+}
+
 static void give_gpu(const char *name)
 {
 	Hv__DevicePlace place = HV__DEVICE_PLACE__INIT, *places = &place;
