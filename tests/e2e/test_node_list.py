@@ -41,6 +41,7 @@ def test_a_host_is_removed_and_its_guests_run_on(lab: Lab, cluster: Cluster) -> 
 
 def test_a_dead_host_is_removed_and_does_no_harm_when_it_boots(lab: Lab, cluster: Cluster) -> None:
     """It still has the former list."""
+    lab.exec("host3", "touch", "/etc/hvcluster/adopted")  # else its file, which has no version, counts as kept by hand
     lab.off("host3")
     wait_until(lambda: cluster.nodes()["host3"]["state"] == "offline", PATIENCE, "host3 offline")
     cluster.run("node", "remove", "host3", "--wait")
