@@ -45,7 +45,7 @@ void nic_undo_keep(struct cluster *c, const Hv__Command *cmd, const struct nic_u
 	if (!is_changing(vm) || strcmp(cmd->vm_task->kind, "change") != 0)
 		return;
 	change = task_data(vm, &hv__vm_change__descriptor);
-	/* One that came with the command would let its sender choose any guards. */
+	/* An undo that came with the command is replaced, or its sender could choose any guards. */
 	if (!change->nic_undo && strcmp(before->guards, or_empty(vm->firewall.nics)) == 0 &&
 	    strcmp(before->addresses, or_empty(vm->nic_addresses)) == 0)
 		return;
