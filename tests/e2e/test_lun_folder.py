@@ -12,7 +12,6 @@ from pathlib import Path
 import pytest
 
 from backups import write
-from conftest import sanitized
 from drills.phases import processes
 from labkit import PATIENCE, Cluster, wait_until
 from lun_lab import DEVICES, PLACE, active, add_storage, kill_server, lun_file, lvm, mounted_on, stop_in_lvm, volumes, with_lun, wwid
@@ -122,13 +121,12 @@ def test_runs_of_large_writes_at_any_sector_show_no_former_data(san):
 
 
 @pytest.mark.hosts(1)
+@pytest.mark.plain      # the sanitizer keeps freed memory
 def test_a_server_gives_back_the_memory_of_busy_times(san):
     def anonymous_mib():
         [server] = processes(san.lab, "host1", "lun-server")
         return int(Path(f"/proc/{server}/status").read_text().split("RssAnon:")[1].split()[0]) >> 10
 
-    if sanitized():
-        pytest.skip("the sanitizer keeps freed memory")
     sh(san.lab, "host1", "dd if=/dev/urandom of=data bs=1M count=32 conv=fsync")
     before = anonymous_mib()
     for _ in range(6):
