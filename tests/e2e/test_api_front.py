@@ -175,6 +175,7 @@ def test_a_first_login_shows_the_fingerprint(lab, cluster, tmp_path):
 
 
 def test_ansible_reads_the_inventory(lab, cluster, tmp_path):
+    subprocess.run([TOP / "tests/packages/install", "clients"], check=True)
     prepare(lab, cluster)
     api = Api(cluster)
     cluster.run("vm", "create", "web-1", *SMALL, "--tag", "web-shop", "--ip", "192.0.2.7/24", "--wait")
