@@ -229,7 +229,7 @@ def test_every_bus_starts_and_the_seed_has_addresses_and_a_hash(lab, cluster):
                     "--ip", "192.0.2.10/24", "--gateway", "192.0.2.1", "--dns", "192.0.2.53", "--wait")
         run(cluster, f"vm stop {name} --force")
     run(cluster, "vm clone b c --ip 192.0.2.11/24")
-    refused(lab, cluster, "--ip is given more often", "clone", "b", "d", "--ip", "dhcp", "--ip", "dhcp")
+    refused(lab, cluster, "--ip or --mac is given more often", "clone", "b", "d", "--ip", "dhcp", "--ip", "dhcp")
     for name, address in ("a", "192.0.2.10/24"), ("c", "192.0.2.11/24"):
         seed = file_of(lab, name, "seed.iso").read_bytes().decode("latin1")
         assert address in seed and cluster.json("nic", "list", name)["nics"][0]["mac"] in seed
