@@ -6,6 +6,7 @@
 #include "hypervisor/storage/pool_place.h"
 #include "hypervisor/vm_files/images.h"
 #include "hypervisor/vm_files/volumes.h"
+#include "storage/records/in_folder.h"
 #include "storage/small_file.h"
 #include "hypervisor/vm_files/snapshots.h"
 #include "hypervisor/vm_files/vm_files.h"
@@ -157,6 +158,7 @@ void images_remove_file(const Hv__ImageQuestion *question, const Hv__StoredImage
 	check_vmware_folder(image);
 	locked = lock_alone(image, &st);
 	file_delete(image->path, DELETE_FOR_GOOD);
+	record_tidy_beside(image->path);
 	folder = path_folder(image->path);
 	path_sync(folder);
 	close(locked);

@@ -104,6 +104,20 @@ void record_tidy_folder(const char *folder, const char *uuid)
 	}
 }
 
+void record_tidy_beside(const char *disk)
+{
+	_cleanup_free_ char *folder = path_parent(disk);
+	_cleanup_closedir_ DIR *dir = opendir(folder);
+
+	for (const struct dirent *e; dir && (e = readdir(dir));) {
+		_cleanup_free_ char *path = path_join(folder, e->d_name);
+		_cleanup_message_ Hv__FoundRecord *found = record_read_in_folder(path);
+
+		if (found && texts_have(found->missing, found->n_missing, disk))
+			record_tidy_folder(folder, found->uuid);
+	}
+}
+
 void record_clear_folder(const char *folder, const char *uuid)
 {
 	_cleanup_free_ char *prefix = hv_xasprintf(VM_FOLDER_MARK "%s", uuid);

@@ -56,8 +56,11 @@ def test_an_image_is_added_used_by_its_name_and_removed_when_nothing_needs_it(la
     attached = cluster.json("disk", "attach", "web", f"{STORAGE}:d.raw")
     assert list(images(cluster)) == [name]
     refused(cluster, "is used by VM web", "image", "remove", "d.raw")
+    wait_until(lambda: len(files(lab.shared / "new")) == 4, PATIENCE, "the VM has a record beside the attached disk")
     cluster.run("disk", "remove", "web", attached["disk"]["target"])
+    cluster.wait_settled()
     cluster.run("image", "remove", "d.raw")
+    assert len(files(lab.shared / "new")) == 2, "the record goes with its last disk"
     refused(cluster, "is used by VM web", "image", "remove", name)
     cluster.run("media", "eject", "web")
     refused(cluster, "STORAGE:NAME", "media", "insert", "web", "b.iso")
@@ -69,7 +72,6 @@ def test_an_image_is_added_used_by_its_name_and_removed_when_nothing_needs_it(la
     cluster.run("media", "eject", "web")
     refused(cluster, "snapshot fresh of VM web", "image", "remove", name)
     cluster.run("vm", "snapshot-delete", "web", "fresh", "--wait")
-    wait_until(lambda: len(files(lab.shared / "new")) == 2, PATIENCE, "the VM's record beside the removed disk is gone")
     [own] = files(lab.shared / "new")[1:]
     refused(cluster, "not the name of an image", "image", "remove", f"{STORAGE}:{own}/vda.qcow2")
     cluster.run("image", "remove", name)
