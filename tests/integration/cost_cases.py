@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from far_bucket import far_bucket
-from repository_cases import LAST_ONE, Repeated, change_byte, noise
+from repository_cases import LAST_ONE, START_S, Repeated, change_byte, noise
 from vm_backup import Message, contents
 
 SECTOR = 512
@@ -267,7 +267,13 @@ class LedgerFaults(LargeCase):
         self.assertEqual(len(self.files("index")), 2)
 
     def test_a_verification_goes_on_where_it_stopped(self) -> None:
-        points = [self.backup(noise(seed, 2)) for seed in range(4)]
+        def backup(seed: int) -> Message:
+            """A point's manifest has the disk's date, so only a backup with the same date can heal it."""
+            self.vm.disks["vda"].write_bytes(noise(seed, 2))
+            os.utime(self.vm.disks["vda"], (START_S + seed,) * 2)
+            return self.backup()
+
+        points = [backup(seed) for seed in range(4)]
         packs = sorted(self.files("data"))
         change_byte(packs[0])
         self.vm.settings["slice_ms"] = 1
@@ -279,4 +285,4 @@ class LedgerFaults(LargeCase):
         self.assertEqual([pack.exists() for pack in packs[:3]], [False, True, True])
         self.assertNotIn("went on", self.vm.work("VERIFY")["text"])
         self.assertFalse(packs[1].exists())
-        self.assert_whole(*points, *[self.backup(noise(seed, 2)) for seed in range(4)])
+        self.assert_whole(*points, *[backup(seed) for seed in range(4)])
