@@ -24,6 +24,7 @@ from labkit import TOP, LabError, wait_until
 
 PAGE = "/cockpit/@localhost/hvcluster/index.html"
 FRAME = "iframe[name='cockpit1:localhost/hvcluster']"
+FIRST_NETWORK = os.open("/proc/self/ns/net", os.O_RDONLY)
 WIDE, NARROW = (1440, 900), (390, 844)
 OPTIONS = ("--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
            "--disable-component-update", "--disable-sync", "--disable-dev-shm-usage", "--no-proxy-server", "--hide-scrollbars",
@@ -195,7 +196,9 @@ class Browser:
     def accessibility_findings(self) -> list[str]:
         """What axe-core finds on the page as it is now. Needs npm."""
         if not self.script("return !!window.axe"):
-            subprocess.run([TOP / "tests/browser/install", "linters"], check=True)
+            # This thread may be in a lab's network, which does not reach npm's registry.
+            subprocess.run(["nsenter", f"--net=/proc/{os.getpid()}/fd/{FIRST_NETWORK}", TOP / "tests/browser/install", "linters"],
+                           check=True)
             self.script((TOP / "build-linters/node_modules/axe-core/axe.min.js").read_text())
         self.wait_drawn()
         return list(self.script(AXE))
