@@ -109,6 +109,7 @@ def test_a_tree_of_snapshots_goes_there_and_back(lab, cluster):
 
 
 @pytest.mark.hosts(2)
+@pytest.mark.no_trash
 def test_a_base_is_sent_once_and_goes_with_its_last_clone(lab, cluster):
     base = make_template(cluster)
     original, copy = (on_host(lab, host, base) for host in lab.hosts)
