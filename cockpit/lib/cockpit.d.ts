@@ -74,6 +74,8 @@ interface RemoteSession {
 declare const cockpit: {
     session?: RemoteSession;
     hidden: boolean;
+    /** The stand-in lacks it. */
+    transport?: { wait(callback: () => void): void };
     spawn<T = string>(argv: string[], options: object): CockpitProcess<T>;
     channel(options: object): EventTarget;
     dbus(name: null, options: object): { proxy(iface: string, path: string): EventTarget };

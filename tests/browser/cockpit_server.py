@@ -13,6 +13,7 @@ import socketserver
 import subprocess
 import tempfile
 import threading
+import time
 from pathlib import Path
 
 from labkit import TOP, Lab, wait_until
@@ -72,6 +73,7 @@ class Forwarder(socketserver.ThreadingTCPServer):
         self.host_port = host_port or self.port
         self.namespace = f"/run/netns/hvlab-{lab.name}-{host}"
         self.connected = True  # False closes every connection, old or new
+        self.delays: dict[str, float] = {}  # seconds for which the request for a file of that name is held
         threading.Thread(target=self.serve_forever, args=(0.1,), daemon=True).start()
 
     def connect(self) -> socket.socket:
@@ -92,6 +94,7 @@ class Forwarder(socketserver.ThreadingTCPServer):
                     data = end.recv(1 << 18)
                     if not data:
                         return
+                    time.sleep(sum(seconds for name, seconds in self.delays.items() if f"/{name} HTTP/".encode() in data))
                     peer[end].sendall(data)
 
     def close(self) -> None:

@@ -33,6 +33,14 @@ def test_the_links_of_the_manual_lead_somewhere(tmp_path):
             assert target.is_file() and (not anchor or f' id="{anchor}"' in target.read_text()), f"{page.name}: {url}"
 
 
+def test_the_page_alone_outlasts_a_slow_load(lab, cluster):
+    """Cockpit ends a session that has no WebSocket for 15 s."""
+    with CockpitServer(lab) as server, Browser(server.url) as page:
+        server.forwarder.delays["app.js"] = 25
+        page.login(ADMINISTRATOR, server.password, administrative=True)
+        page.wait_text(lab.name, "navigation", "Cluster")
+
+
 def focused(page):
     return page.driver.switch_to.active_element.accessible_name
 
