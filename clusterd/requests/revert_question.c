@@ -1,9 +1,26 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clusterd/requests/revert_question.h"
 
+#include "hypervisor/definition/kept.h"
 #include "proto/message.h"
 #include "resource/controller/task/revert.h"
 #include "resource/controller/task/snapshot_plan.h"
+
+/* By them the host sees whether a disk has left its base since the snapshot. */
+static void add_present_files(const char *xml, Hv__SnapshotTask *d)
+{
+	_cleanup_kept_ struct kept_list kept = {0};
+
+	kept_read(xml, strlen(xml), &kept);
+	for (const struct kept *k = kept.at; k < kept.at + kept.count; k++)
+		if (k->kind == KEPT_DISK && *k->path == '/') {
+			Hv__SnapshotDisk *disk = MESSAGE_NEW(snapshot_disk);
+
+			message_set(&disk->target, k->target);
+			message_set(&disk->image, k->path);
+			MESSAGE_APPEND(d, disks, disk);
+		}
+}
 
 bool revert_question(const struct cluster *c, const struct vm *vm, Hv__Query *query)
 {
@@ -18,6 +35,7 @@ bool revert_question(const struct cluster *c, const struct vm *vm, Hv__Query *qu
 	d->memory = asked->memory;
 	d->running = vm->node;
 	d->compares = d->takes_images = d->judges = true;
+	add_present_files(query->xml, d);
 	snapshot_sketch_revert(&vm->snapshots, s, d);
 	revert_ask(c, vm, s, d);
 	free(query->body.data);

@@ -182,6 +182,15 @@ static const Hv__SnapshotDisk *present_disk(const struct snapshot_tree *t,
 	return NULL;
 }
 
+static void add_replaced(Hv__SnapshotTask *d, const Hv__SnapshotDisk *now)
+{
+	Hv__SnapshotDisk *disk = MESSAGE_NEW(snapshot_disk);
+
+	message_set(&disk->target, now->target);
+	message_set(&disk->image, now->image);
+	MESSAGE_APPEND(d, replaced, disk);
+}
+
 /* Fills in d->replaced. A disk that has got snapshot='no' since is skipped. */
 static bool sort_disks(struct vm *vm, Hv__SnapshotTask *d, const struct vm_snapshot *s,
 		       bool *skipped)
@@ -191,7 +200,6 @@ static bool sort_disks(struct vm *vm, Hv__SnapshotTask *d, const struct vm_snaps
 
 	for (size_t i = 0; i < s->n_disks; i++) {
 		const Hv__SnapshotDisk *now = present_disk(t, d, s->disks[i].file);
-		Hv__SnapshotDisk *disk;
 
 		skipped[i] = now && now->left_out;
 		n_skipped += skipped[i];
@@ -202,12 +210,8 @@ static bool sort_disks(struct vm *vm, Hv__SnapshotTask *d, const struct vm_snaps
 			    now->target, s->name,
 			    n_skipped < s->n_disks ? " for its memory: revert with --without-memory"
 						   : ": take that out with 'hvcluster vm edit'");
-		if (!now || skipped[i])
-			continue;
-		disk = MESSAGE_NEW(snapshot_disk);
-		message_set(&disk->target, now->target);
-		message_set(&disk->image, now->image);
-		MESSAGE_APPEND(d, replaced, disk);
+		if (now && !skipped[i])
+			add_replaced(d, now);
 	}
 	return true;
 }
@@ -252,6 +256,13 @@ static Hv__SnapshotDisk *add_reverted(const struct snapshot_tree *t, const struc
 void snapshot_sketch_revert(const struct snapshot_tree *t, const struct vm_snapshot *s,
 			    Hv__SnapshotTask *d)
 {
+	for (size_t i = 0; i < s->n_disks; i++) {
+		const Hv__SnapshotDisk *now = present_disk(t, d, s->disks[i].file);
+
+		if (now)
+			add_replaced(d, now);
+	}
+	snapshot_clear_lists(d);
 	for (size_t i = 0; i < s->n_disks; i++) {
 		Hv__SnapshotDisk *disk = add_reverted(t, &s->disks[i], d);
 		_cleanup_free_ char *overlay = hv_xasprintf("%s.next.qcow2", disk->image);

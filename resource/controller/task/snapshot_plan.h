@@ -54,7 +54,10 @@ void snapshot_record_merged(struct cluster *c, struct vm *vm);
 const struct snapshot_file *snapshot_next_branch(const struct snapshot_tree *t);
 bool snapshot_plan_separate(const struct vm *vm, Hv__SnapshotTask *d);
 void snapshot_record_separated(struct vm *vm, enum hv_rc rc);
-/* The disks of a revert that has not begun. Any name beside the base stands for an overlay's. */
+/*
+ * Turns the present disks in `d` into those of a revert that has not begun. Any name beside the base
+ * stands for an overlay's.
+ */
 void snapshot_sketch_revert(const struct snapshot_tree *t, const struct vm_snapshot *s,
 			    Hv__SnapshotTask *d);
 
