@@ -89,7 +89,8 @@ class Db:
     def delete_all(self):
         self.snapshot("delete", "--all")
         self.cluster.empty_trash()
-        assert not self.leftovers()
+        # An entry that has lost its base is deleted in the background.
+        wait_until(lambda: not self.leftovers(), PATIENCE, "nothing of the snapshots is left")
 
 
 @pytest.fixture(name="db")
