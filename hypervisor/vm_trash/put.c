@@ -386,8 +386,12 @@ static void put_one(const Hv__TrashJob *job, const char *name, struct outcome *o
 	if (item == TRASH_NO_ITEM && is_alone(job, name)) /* the image lacks layering */
 		return;
 	if (item != TRASH_NO_ITEM && !part->items[item]->alone &&
-	    (entry_is(part, TRASH_DISK) || entry_is(part, TRASH_REPLACED)))
+	    (entry_is(part, TRASH_DISK) || entry_is(part, TRASH_REPLACED))) {
 		volume_check_unused(name);
+		/* What the trash could never delete would stay there, hidden, for good. */
+		if (!part->items[item]->small)
+			volume_check_removable(name);
+	}
 	/* A removal finds its own part held after a crash within trash_put_undo(). */
 	if (item != TRASH_NO_ITEM &&
 	    (part->state == TRASH_STATE(PREPARED)
