@@ -1,8 +1,10 @@
 """Backups of VMs in a lab, and what Debian's restic finds in them."""
 
+import contextlib
 import json
 import os
 import re
+import shutil
 import subprocess
 
 from labkit import PATIENCE, wait_until
@@ -28,6 +30,18 @@ class Backups:
 
     def packs(self):
         return set(self.folder.glob("*/data/*/*"))
+
+    @contextlib.contextmanager
+    def damaged(self, vm):
+        """For a restore that meets damage. The verification that follows rewrites the pack, so the whole repository is put back."""
+        repository, whole = self.folder / self.points(vm)[0]["uuid"], self.lab.shared / "whole"
+        subprocess.run(["cp", "-a", repository, whole], check=True)
+        Damage(repository.glob("data/*/*"))
+        yield
+        wait_until(lambda: any(point["damaged"] for point in self.points(vm)), PATIENCE, "the verification")
+        self.cluster.wait_settled()
+        shutil.rmtree(repository)
+        whole.rename(repository)
 
     def take(self, vm):
         """Returns the new point, with the cluster's sentence about it in "said"."""

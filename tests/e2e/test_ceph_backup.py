@@ -4,7 +4,7 @@ import os
 
 import pytest
 
-from backups import Backups, Damage, bitmaps, mib_read, write
+from backups import Backups, bitmaps, mib_read, write
 from labkit import PATIENCE, wait_until
 from recorder import Recorder, records_in
 from sites import Site
@@ -214,10 +214,10 @@ def test_a_restore_goes_where_the_disks_were_or_where_it_is_sent(lab, cluster, c
     write(lab, "db", 8, 0)
     write(lab, "db", 8, 0, disk=1)
     db.stop()
-    now, damage = ceph.disks("db"), Damage(db.backups.packs())
-    refused(cluster, "damaged", *"vm restore db --replace --yes --wait".split())
+    now = ceph.disks("db")
+    with db.backups.damaged("db"):
+        refused(cluster, "damaged", *"vm restore db --replace --yes --wait".split())
     assert ceph.images() == ["db"] and ceph.disks("db") == now
-    damage.flip()
 
     ceph.rbd("snap", "create", "vms/db@mine")
     assert "rbd:vms/db is kept" in run(cluster, "vm restore db --replace --disk vda --yes")
