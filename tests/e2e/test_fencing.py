@@ -143,6 +143,8 @@ def test_a_bmc_says_in_whose_machine_it_is(lab, cluster):
 @pytest.mark.hosts(5)
 def test_the_device_of_another_host_is_no_proof(lab, cluster):
     """host3 has inherited the BMC of host4, which is off: it says so of host3, too."""
+    wanted = names(1)
+    add_guests(lab, cluster, wanted, on="host3")    # later it would wait for proof that host4 does not run it
     options = lab.bmc("host4")
     refused = cluster.run("fence", "add", "host3", "second", "--agent", "fence_ipmilan", *words(options),
                           "--secret-file", "password=/root/bmc-password", check=False)
@@ -157,8 +159,6 @@ def test_the_device_of_another_host_is_no_proof(lab, cluster):
     tested = cluster.run("fence", "test", "host3", check=False)
     assert tested.returncode and "another host" in tested.stderr, tested.stderr
 
-    wanted = names(1)
-    add_guests(lab, cluster, wanted, on="host3")
     lab.run("cut", "host3", "cluster")
     wait_until(lambda: cluster.vms()["vm01"]["state"] == "recovering", PATIENCE, "host3 is missed")
     time.sleep(10)
