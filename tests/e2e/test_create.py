@@ -119,7 +119,7 @@ def test_a_vm_of_virt_install_is_adopted(lab, cluster):
         lab.exec("host2", "install", "-D", "/srv/vms/usb.ids", "/var/lib/usbutils/usb.ids")
     lab.exec("host2", "/usr/bin/python3", "/usr/bin/virt-install", "--connect", "qemu:///system", "--name", "shop", "--memory", 256,
              "--osinfo", "debian11", "--import", "--disk", cloud_image(lab, "small"), "--network", "bridge=br0", "--graphics", "vnc",
-             "--autostart", "--noautoconsole", timeout=240)
+             "--virt-type", "qemu", "--autostart", "--noautoconsole", timeout=240)
     refused(lab, cluster, "no domain 'shoq'", "adopt", "shoq")
     cluster.run("vm", "adopt", "shop", "--wait")
     assert lab.guests() == {"shop": ["host2"]}
