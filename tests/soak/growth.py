@@ -18,17 +18,14 @@ NOISE = {"anon_kib": 4096, "bytes": 16384, "objects": 200}
 
 
 def growing(samples: list[dict[str, int]]) -> list[str]:
-    """A figure grows if its least value rises from each quarter to the next.
-
-    The first quarter is for warming up. It only tells a rise from the return after a dip, as of a bridge's learned addresses.
-    """
+    """A figure grows if its least value rises from each quarter to the next. The first quarter is for warming up."""
     size = len(samples) // 4
-    quarters = samples[:-3 * size], samples[-3 * size:-2 * size], samples[-2 * size:-size], samples[-size:]
+    quarters = samples[-3 * size:-2 * size], samples[-2 * size:-size], samples[-size:]
     faults = []
     for key in sorted(samples[-1]):
-        first, second, third, last = (min(one.get(key, 0) for one in quarter) for quarter in quarters)
+        second, third, last = (min(one.get(key, 0) for one in quarter) for quarter in quarters)
         noise = NOISE.get(key.split()[1], 2)
-        if min(third - second, last - third) <= noise / 4 or last - max(first, second) <= noise:
+        if min(third - second, last - third) <= noise / 4 or last - second <= noise:
             continue
         limit = next((why for pattern, why in BOUNDED.items() if re.search(pattern, key)), None)
         if limit:
