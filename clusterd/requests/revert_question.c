@@ -6,7 +6,7 @@
 #include "resource/controller/task/revert.h"
 #include "resource/controller/task/snapshot_plan.h"
 
-/* By them the host sees whether a disk has left its base since the snapshot. */
+/* The present disk files tell the host whether a disk has left its base since the snapshot. */
 static void add_present_files(const char *xml, Hv__SnapshotTask *d)
 {
 	_cleanup_kept_ struct kept_list kept = {0};

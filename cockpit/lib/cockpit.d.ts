@@ -74,7 +74,7 @@ interface RemoteSession {
 declare const cockpit: {
     session?: RemoteSession;
     hidden: boolean;
-    /** The stand-in lacks it. */
+    /** Cockpit's WebSocket. Missing where the remote API serves the page. */
     transport?: { wait(callback: () => void): void };
     spawn<T = string>(argv: string[], options: object): CockpitProcess<T>;
     channel(options: object): EventTarget;

@@ -388,7 +388,7 @@ static void put_one(const Hv__TrashJob *job, const char *name, struct outcome *o
 	if (item != TRASH_NO_ITEM && !part->items[item]->alone &&
 	    (entry_is(part, TRASH_DISK) || entry_is(part, TRASH_REPLACED))) {
 		volume_check_unused(name);
-		/* What the trash could never delete would stay there, hidden, for good. */
+		/* An image with foreign snapshots or clones would stay in the trash for good. */
 		if (!part->items[item]->small)
 			volume_check_removable(name);
 	}

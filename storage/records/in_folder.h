@@ -12,7 +12,7 @@ Hv__FoundRecord *record_read_in_folder(const char *path);
  * In the VM's own folder the empty mark stays. Never fails, since clusterd repeats it.
  */
 void record_tidy_folder(const char *folder, const char *uuid);
-/* The same for a deleted disk that no VM has any more: tidies each record beside it that names it. */
+/* Calls record_tidy_folder() for each record that names this deleted disk, whose VM is unknown. */
 void record_tidy_beside(const char *disk);
 /* Deletes the VM's mark or record, and what a writer has begun there. */
 void record_clear_folder(const char *folder, const char *uuid);

@@ -144,7 +144,7 @@ def test_a_bmc_says_in_whose_machine_it_is(lab, cluster):
 def test_the_device_of_another_host_is_no_proof(lab, cluster):
     """host3 has inherited the BMC of host4, which is off: it says so of host3, too."""
     wanted = names(1)
-    add_guests(lab, cluster, wanted, on="host3")    # later it would wait for proof that host4 does not run it
+    add_guests(lab, cluster, wanted, on="host3")    # a VM added later would wait until host4 is proven off
     options = lab.bmc("host4")
     refused = cluster.run("fence", "add", "host3", "second", "--agent", "fence_ipmilan", *words(options),
                           "--secret-file", "password=/root/bmc-password", check=False)
