@@ -20,7 +20,8 @@ FOLDERS = {"/var/lib": 2, "/var/log": 2, "/var/cache": 1, "/var/tmp": 0, "/tmp":
 # A repository spreads its packs over 256 folders. Each is made for its first pack, and stays. The packs in them do count.
 PACK_FOLDER = re.compile(r"/[0-9a-f-]{36}/data/[0-9a-f]{2}$")
 LISTS = {"domains": "virsh -q list --all --name", "secrets": "virsh -q secret-list", "links": "ip -o link",
-         "nft_items": "nft list ruleset | tr , '\\n'", "neighbours": "bridge fdb", "mounts": "cat /proc/mounts"}
+         "nft_items": "nft list ruleset | tr , '\\n'", "neighbours": "bridge fdb", "mounts": "cat /proc/mounts",
+         "fixed_neighbours": "bridge fdb | grep -wE 'permanent|static'"}
 
 
 def cpu_seconds(lab: Lab) -> float:
