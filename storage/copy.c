@@ -5,6 +5,7 @@
 #include "base/size.h"
 #include "base/text.h"
 #include "proto/phrases.h"
+#include "storage/compare.h"
 #include "storage/folder/files.h"
 #include "storage/guest_path.h"
 #include "storage/progress.h"
@@ -158,21 +159,6 @@ static _noreturn_ void fail_to_copy(const struct open_volume *to, const char *fo
 	fail(HV_IO, "cannot make %s: %s", to->volume.name, error);
 }
 
-static void verify(const struct open_volume *from, struct volume to)
-{
-	_cleanup_(volume_close) struct open_volume copy = volume_open(to, false);
-	_cleanup_program_ struct program *p =
-	    qemu_img_compare(from->address, from->volume.format, copy.address, to.format);
-
-	progress_next_half();
-	await_program(p);
-	if (program_status(p) == QEMU_IMG_DIFFERENT)
-		fail(HV_IO, "%s differs from its original %s: check both storages", to.name,
-		     from->volume.name);
-	if (program_error(p))
-		fail(HV_IO, "cannot read %s back: %s", to.name, program_error(p));
-}
-
 static void await_writer(struct program *p, struct open_volume *target)
 {
 	while (!program_wait(p, ROOM_LOOK_MS)) {
@@ -240,8 +226,10 @@ void volume_copy(struct volume from, struct volume to, struct copy_options o)
 	if (program_error(p))
 		fail_to_copy(&target, o.foreign, program_error(p));
 	volume_close(&target);
-	if (o.verify)
-		verify(&source, to);
+	if (o.verify) {
+		progress_next_half();
+		volume_check_same(&source, to);
+	}
 }
 
 /* Frees `p`, and closes the target. */

@@ -2,10 +2,12 @@
 """io_uring, metadata caches and subclusters, as the running VMs have them."""
 
 import json
+from concurrent.futures import ThreadPoolExecutor
 from xml.etree import ElementTree
 
 import pytest
 
+from labkit import PATIENCE, wait_until
 from moved_disks import add_storages, sources
 from test_kept import run, sh
 
@@ -112,3 +114,43 @@ def test_a_large_disk_moves_to_ceph_and_back(cluster, ceph):
     do(cluster, "disk move db vda /srv/vms")
     assert caches(cluster) == [41] and live(cluster).find("driver").get("io") == "io_uring"
     check(cluster, 1, 2)
+
+
+HOLD_COMPARISON = """cp /usr/bin/qemu-img /run/qemu-img.real
+cat >/run/qemu-img <<'END'
+#!/bin/sh
+if [ "$1" = compare ] && mv /srv/vms/hold /srv/vms/held 2>/dev/null; then
+    while [ -e /srv/vms/held ]; do sleep 0.1; done
+fi
+exec /run/qemu-img.real "$@"
+END
+chmod +x /run/qemu-img
+mount -n --bind /run/qemu-img /usr/bin/qemu-img
+"""
+
+
+@pytest.mark.hosts(1)
+def test_a_stopped_disk_of_terabytes_is_compared_with_its_image_in_ceph(lab, cluster, ceph):
+    def move_with_stray_block(place):
+        before = sources(cluster, "db")
+        (lab.shared / "hold").touch()
+        with ThreadPoolExecutor() as pool:
+            move = pool.submit(cluster.run, "disk", "move", "db", "vda", place, "--wait", check=False)
+            wait_until((lab.shared / "held").exists, PATIENCE, "the copy is made")
+            image, = (name for name in ceph.images() if name.startswith("db-"))
+            ceph.rbd("bench", "--io-type=write", "--io-pattern=rand", "--io-size=4K", "--io-total=4K", "--io-threads=1", f"vms/{image}")
+            (lab.shared / "held").unlink()
+        assert move.result().returncode and "differs from its original" in move.result().stderr
+        assert sources(cluster, "db") == before
+
+    ceph.add_storage()
+    lab.exec("host1", "sh", "-ec", HOLD_COMPARISON)
+    do(cluster, f"{CREATE} 2T", "vm start db")
+    write(cluster, 1)
+    do(cluster, "vm stop db --force")
+    move_with_stray_block("ceph")
+    do(cluster, "disk move db vda ceph")
+    move_with_stray_block("/srv/vms")
+    do(cluster, "disk move db vda /srv/vms")
+    check(cluster, 1)
+    assert not sh(lab, "host1", "ls /tmp | grep hvcluster-compare || true")

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Reads an image for backups and replicas. The image is opened read-only, which leaves neither a watch
- * nor a lock, so its VM may start meanwhile. qemu-nbd cannot open an image in that way.
+ * Reads an image for backups, replicas and comparisons. The image is opened read-only, which leaves
+ * neither a watch nor a lock, so its VM may start meanwhile. qemu-nbd cannot open an image in that way.
  */
 #include "storage/rbd/program/rbd_volume.h"
 
@@ -142,6 +142,8 @@ void read_serve(const struct ceph *c)
 		fail(HV_PROTOCOL, "the input names no socket");
 	memcpy(address.sun_path, names[1], strlen(names[1]));
 	s.image = image_open(c, false);
+	if (*c->request->snapshot)
+		ceph_must(c, rbd_snap_set(s.image, c->request->snapshot), "open");
 	ceph_must(c, rbd_get_size(s.image, &s.data.bytes), "measure");
 	s.data.bits = hv_xcalloc(VOLUME_CHANGE_LEN(s.data.bytes), 1);
 	s.mapped = hv_xcalloc(s.data.bytes / MAPPED_BYTES + 1, sizeof(bool));
