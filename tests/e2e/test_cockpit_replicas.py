@@ -39,7 +39,8 @@ def test_from_pairing_to_the_way_back(sites: Sites) -> None:
         page.wait_text("unreachable", "table", "Sites")
         page.click("button", "Actions for replica web")
         assert "Only at the site that sends" in page.find("menuitem", "Hand over").text
-        assert [item.text for item in page.all("menuitem") if item.is_enabled()] == ["Test failover", "Take over", "End replication"]
+        enabled = [item.text for item in page.all("menuitem") if item.is_enabled()]
+        assert enabled == ["Test failover", "Test on a private network", "Take over", "End replication"]
         page.click("menuitem", "Take over")
         page.wait_text("web: its replica is", "dialog")
         page.wait_text("run at both sites", "dialog")
