@@ -72,7 +72,7 @@ def test_an_xml_was_copied_and_its_disk_forgotten(lab, cluster, refused):
     refused(CONFLICT, "/srv/vms/own.img is that of VM own", "vm", "add", copy("own"))
     cluster.run("vm", "add", *lab.mkguest("--shareable", "both"), "--stopped")
     done = cluster.run("vm", "add", copy("both"), "--stopped")
-    assert "warning: MAC address 52:54:00:00:00:01 is that of VM own" in done.stderr
+    assert "warning: vm copy: MAC address 52:54:00:00:00:01 is that of VM own" in done.stderr
 
 
 @pytest.mark.harmless
