@@ -74,6 +74,7 @@ def test_a_vm_fills_from_its_copy_in_a_bucket_which_also_heals_the_folder(lab, c
     add_tiny(cluster, "web")
     first = backups.take("web")
     write(lab, "web", 1, 3000)
+    middle = backups.take("web")    # has the change in its pack, so that the next point keeps its manifest without that pack
     point, expected = backups.take("web"), bytearray(first_disk(cluster, "web"))
     (lab.shared / "key").write_text(SECRET_KEY + "\n")
 
@@ -88,13 +89,14 @@ def test_a_vm_fills_from_its_copy_in_a_bucket_which_also_heals_the_folder(lab, c
                     "--secret-key-file", "/srv/vms/key")
         cluster.run("backups", "copy", "web", first["id"], "--target", "nas", "--to", "cloud", "--wait")
         of_first = server.files(f"site_2/{point['uuid']}/data/")
+        cluster.run("backups", "copy", "web", middle["id"], "--target", "nas", "--to", "cloud", "--wait")
+        packs = server.files(f"site_2/{point['uuid']}/data/")
         cluster.run("backups", "copy", "web", "--target", "nas", "--to", "cloud", "--wait")
         restore("direct", "cloud")
         wait_whole(cluster, "direct")
         assert first_disk(cluster, "direct") == expected
 
         # A lost pack holds the next fill from the bucket in its middle.
-        packs = server.files(f"site_2/{point['uuid']}/data/")
         server.request("DELETE", max(packs.keys() - of_first.keys(), key=packs.get))
         restore("held", "cloud")
         wait_stuck(cluster, "held")
@@ -108,6 +110,7 @@ def test_a_vm_fills_from_its_copy_in_a_bucket_which_also_heals_the_folder(lab, c
         assert "1 healed" in follow_advice(cluster, "held")
         wait_whole(cluster, "held")
         assert first_disk(cluster, "held") == expected and lab.guests()["held"] == [other]
+        assert "1 healed" in cluster.run("backups", "copy", "web", middle["id"], "--target", "nas", "--to", "cloud", "--wait").stdout
 
         Damage(backups.packs())
         assert "1 healed" in cluster.run("backups", "copy", "web", point["id"], "--target", "cloud", "--to", "nas", "--wait").stdout
