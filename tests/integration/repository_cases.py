@@ -3,6 +3,7 @@
 import copy
 import hashlib
 import json
+import os
 import random
 import shutil
 import subprocess
@@ -402,10 +403,16 @@ class Repeated(Case):
 
 
 class Damage(Repeated):
+    def backup_of_state(self, number: int) -> Message:
+        """A point has its disk's date, so only the same data with the same date gives the same point again."""
+        self.vm.disks["vda"].write_bytes(noise(number, 20))
+        os.utime(self.vm.disks["vda"], (START_S + number, START_S + number))
+        return self.backup()
+
     def test_each_file(self) -> None:
-        first = self.backup(noise(1, 20))
+        first = self.backup_of_state(1)
         of_first = self.files("data")
-        second = self.backup(noise(2, 20))
+        second = self.backup_of_state(2)
         faults: list[Callable[[Path], Any]] = [change_byte, lambda path: change_byte(path, -10), Path.unlink,
                                                lambda path: path.write_bytes(path.read_bytes()[:50])]
         cases = [(path, fault) for path in sorted(self.files(".")) for fault in faults]
@@ -423,7 +430,7 @@ class Damage(Repeated):
                         # Both points have the first one's definition.
                         self.assertIn(path, of_first if point["id"] == first["id"] else self.files("data") | {path})
                         self.assertEqual(path.parent.parent.name, "data")
-                self.assert_whole(*points, self.backup(noise(1, 20)), self.backup(noise(2, 20)))
+                self.assert_whole(*points, self.backup_of_state(1), self.backup_of_state(2))
                 self.assertEqual(len(self.files("keys")), 2)
 
     def test_marker_reserve_lock_and_basis(self) -> None:
