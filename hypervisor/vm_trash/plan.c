@@ -270,6 +270,17 @@ static bool stays_without_item(struct planning *p, xmlNodePtr disk)
 	return false;
 }
 
+/* An image with snapshots or clones that were made in its storage has never gone to the trash. */
+static bool has_stayed(const struct planning *p, size_t n)
+{
+	const Hv__TrashItem *item = p->part->items[n];
+
+	return !p->present[n] && *item->name != '/' && !item->unfilled &&
+	       entry_is(p->part, TRASH_REPLACED) &&
+	       texts_have(p->back->places, p->back->n_places, item->place) &&
+	       trash_name_exists(item->name, false);
+}
+
 /* False: the disk is to be taken out. */
 static bool plan_disk(struct planning *p, xmlNodePtr disk)
 {
@@ -278,6 +289,16 @@ static bool plan_disk(struct planning *p, xmlNodePtr disk)
 
 	if (item == TRASH_NO_ITEM)
 		return p->now ? swap_keeps_disk(p, disk) : stays_without_item(p, disk);
+	if (p->now && has_stayed(p, item)) {
+		REMARK(p, "disk %s has stayed at %s, and comes back as it is there now",
+		       device_key(disk), p->part->items[item]->name);
+		return true;
+	}
+	if (!p->asked->partly && has_stayed(p, item))
+		fail(HV_REFUSED,
+		     "disk %s has stayed at %s: add --swap, or bring back the rest with --force, "
+		     "and attach that image",
+		     device_key(disk), p->part->items[item]->name);
 	if (!p->present[item] && !p->asked->partly && p->part->state == TRASH_STATE(HELD))
 		fail(HV_REFUSED,
 		     "a restore has taken disk %s out of the trash. If that was interrupted, the "

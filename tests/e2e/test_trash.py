@@ -263,6 +263,30 @@ def test_snapshots_return_also_if_the_restore_has_left_a_disk_alone(storages, ki
         early.check(kind)
 
 
+def test_a_restore_is_undone_although_an_image_with_a_foreign_snapshot_has_stayed(storages):
+    vm = storages.create("db", "ceph")
+    vm.add_disk()
+    storages.backups.take("db")
+    restored = vm.as_now()
+    vm.run_and_write()
+    image = vm.source()
+    storages.ceph.rbd("snap", "create", f"{image}@mine")
+    entry = entry_in(vm.do("restore", "--replace", "--yes"))
+    refused(storages.cluster, "has stayed", "trash", "restore", entry, "--as", "other")
+    storages.create("user", "ceph")
+    do(storages, f"disk attach user {image.removeprefix('vms/')} storage=ceph")
+    refused(storages.cluster, "that of VM user", "trash", "restore", entry, "--swap", "--yes")
+    do(storages, "disk remove user vdb")
+    entry = swap(vm, entry)
+    vm.check("ceph")
+    entry = swap(vm, entry)
+    restored.check("ceph")
+    do(storages, "trash empty --all --yes")
+    assert storages.ceph.snapshots(image) == ["mine"] and storages.read(image) == vm.disks["vda"]
+    storages.ceph.rbd("snap", "purge", "--no-progress", image)
+    do(storages, f"disk attach user {image.removeprefix('vms/')} storage=ceph")     # goes with that VM
+
+
 @each_kind
 def test_a_revert_is_undone_and_done_again(storages, kind):
     vm, states = with_snapshots(storages, kind)
