@@ -6,6 +6,7 @@
 #define SEE_PKI "; see 'hvcluster pki show' on both hosts"
 #define GO_COLD                                                                                    \
 	"; with 'hvcluster vm set NAME live_migration=off' it is shut down and started elsewhere"
+#define STUCK "; the VM's QEMU hangs in an earlier migration: if that lasts, restart the VM"
 
 const char *migrate_hint(const char *error, bool encrypted)
 {
@@ -24,6 +25,8 @@ const char *migrate_hint(const char *error, bool encrypted)
 	    {"cannot migrate a domain with", GO_COLD, false},
 	    {"cannot be migrated", GO_COLD, false},
 	    {"device is not supported", GO_COLD, false},
+	    {"duplicate yank instance", STUCK, false},
+	    {"migration process in progress", STUCK, false},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)

@@ -345,6 +345,10 @@ static const struct {
     {"Failed to verify peer's certificate", "pki show"},
     {"cannot migrate domain with 1 snapshots", NULL},
     {"Cannot get interface MTU on 'br1': No such device", NULL},
+    {"unable to execute QEMU command 'migrate': duplicate yank instance", "restart the VM"},
+    {"unable to execute QEMU command 'migrate-set-capabilities': There's a migration process in "
+     "progress",
+     "restart the VM"},
 };
 
 Test(migrate_hint, says_what_to_do_where_that_is_known)
