@@ -84,10 +84,12 @@ class Estate:
     def foreign_state(self):
         shown = self.cluster.json("vm", "show", FOREIGN, "--xml")
         files = [*self.lab.shared.glob(f"new/{FOREIGN}-*/*"), *self.lab.shared.glob(f"{MARK}/[!.]*")]
+        # The record lists the VM's rules. An owner ends one of them by removing his own VM.
+        record = f".hvcluster-{self.uuid}"
         return ([shown[key] for key in ("xml", "notes", "attributes", "lock")],
                 [shown["vm"][key] for key in ("state", "intent", "epoch", "tags", "project", "snapshots")],
                 self.cluster.json("backups", "list", FOREIGN)["points"], self.cluster.json("events", "--vm", FOREIGN)["events"],
-                {path: hashlib.sha256(path.read_bytes()).digest() for path in files if path.is_file()})
+                {path: path.name == record or hashlib.sha256(path.read_bytes()).digest() for path in files if path.is_file()})
 
 
 @pytest.fixture
