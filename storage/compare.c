@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * At each step qemu-img asks both volumes where the rest of them has data. librbd's answer takes time
- * with the size of that rest, so a large image would take days. Our own server of NBD asks it once.
+ * with the size of that rest, so a large image would take days. Our own NBD server asks it only once.
  */
 #include "storage/compare.h"
 
@@ -32,7 +32,7 @@ static void side_done(struct side *s)
 	free(s->address);
 }
 
-/* The socket loses its name at once, so a move that is killed leaves nothing behind. */
+/* The socket is unlinked once it listens, so a comparison that is killed leaves no folder. */
 static struct side served_side(const char *name)
 {
 	char folder[] = "/tmp/hvcluster-compare-XXXXXX";

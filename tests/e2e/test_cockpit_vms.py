@@ -246,7 +246,7 @@ def test_console_guest_and_power(lab, cluster, page):
     for label in ("Reboot", "Reset"):
         before = page.wait(boot_id, "the agent")
         page.do(label, menu="More actions for web")
-        wait_until(lambda: boot_id() not in ("", before), 300, f"a new boot after {label}", step=1)  # as long as the first boot
+        page.wait(lambda: boot_id() not in ("", before), f"a new boot after {label}")
     page.click("link", "Monitor")
     page.click("link", "Downtime")
     page.wait_text("paused", "table", "Outages")

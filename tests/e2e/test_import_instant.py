@@ -169,8 +169,7 @@ def test_a_changed_original_stops_the_move_and_the_next_start(lab, cluster):
     original.touch()
     wait_until(lambda: "has changed since the import" in cluster.run("status", check=False).stdout, 120, "status tells", step=1)
     wait_until(lambda: "original-changed" in cluster.run("status", "--json", check=False).stdout, 120, "the condition", step=1)
-    # The move may fail before the host's verdict comes, and an ended condition is held for 10 s.
-    wait_until(lambda: "original-needed" not in cluster.run("status", "--json", check=False).stdout, 20, "one condition for one cause")
+    assert "original-needed" not in cluster.run("status", "--json", check=False).stdout
     assert disks_of(cluster, "shop") == overlays and sorted(overlays[0].parent.glob("*.qcow2")) == overlays
     cluster.run("vm", "stop", "shop", "--force", "--wait")
     assert "has changed since the import" in refusal(cluster, "vm", "start", "shop", "--wait")
