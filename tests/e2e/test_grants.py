@@ -8,7 +8,7 @@ import re
 import pytest
 
 from api import Api
-from labkit import wait_until
+from labkit import PATIENCE, wait_until
 from new_vms import FOLDER, KEY
 
 MARK = "xqmark"
@@ -84,12 +84,10 @@ class Estate:
     def foreign_state(self):
         shown = self.cluster.json("vm", "show", FOREIGN, "--xml")
         files = [*self.lab.shared.glob(f"new/{FOREIGN}-*/*"), *self.lab.shared.glob(f"{MARK}/[!.]*")]
-        # The record lists the VM's rules. An owner ends one of them by removing his own VM.
-        record = f".hvcluster-{self.uuid}"
         return ([shown[key] for key in ("xml", "notes", "attributes", "lock")],
                 [shown["vm"][key] for key in ("state", "intent", "epoch", "tags", "project", "snapshots")],
                 self.cluster.json("backups", "list", FOREIGN)["points"], self.cluster.json("events", "--vm", FOREIGN)["events"],
-                {path: path.name == record or hashlib.sha256(path.read_bytes()).digest() for path in files if path.is_file()})
+                {path: hashlib.sha256(path.read_bytes()).digest() for path in files if path.is_file()})
 
 
 @pytest.fixture
@@ -183,6 +181,8 @@ def test_every_row_with_every_role_beside_a_foreign_vm(estate):
                 assert re.search("NOT_FOUND|NOT_PERMITTED", str(socket.rest()))
         member.permitted = member.json("status")["permitted"]
     for row in rows:
+        if row is rows[-1]:
+            assert estate.foreign_state() == before
         for member in members:
             for line in lines_of(row):
                 if "{}" in line:
@@ -191,6 +191,10 @@ def test_every_row_with_every_role_beside_a_foreign_vm(estate):
                 own = member.attempt(line.replace("{}", "mine"))
                 if row["name"] not in (*member.permitted, "vm notes", "vm console"):
                     assert own["exit_status"] in (NOT_PERMITTED, 2), (member.role, line, own)
+    # The foreign VM's record lists the rule "apart", which has ended with the owner's VM.
+    [record] = estate.lab.shared.glob(f"new/{FOREIGN}-*/.hvcluster-{estate.uuid}")
+    wait_until(lambda: b"apart" not in record.read_bytes(), PATIENCE, "the record loses the rule")
+    before[-1][record] = hashlib.sha256(record.read_bytes()).digest()
     assert len(rows) > 150 and operations and estate.foreign_state() == before
 
 
