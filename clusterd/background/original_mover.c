@@ -20,6 +20,8 @@ struct original_try {
 	hv_op_id after_op; /* the proposed move is the VM's first task after this operation */
 	bool proposed;
 	bool changed; /* an original has, says the VM's host */
+	bool
+	    corrupt; /* the latest move has failed with HV_CORRUPT, and no verdict has explained it */
 	uint64_t not_before_us;
 };
 
@@ -79,13 +81,16 @@ static uint64_t pause_after_us(const struct operation *op)
 	return op->rc == HV_CORRUPT ? REFUSED_US : ORIGINAL_RETRY_US;
 }
 
+/* A move may meet a changed original before the host's verdict does, which comes before the next try. */
 static void take_result(const struct cluster *c, struct original_try *t, uint64_t now_us)
 {
 	const struct operation *op = move_of(c, t);
-	bool failed = op && op->rc != HV_OK && !passes(op->rc);
+	bool corrupt = op && op->rc == HV_CORRUPT;
+	bool failed = op && op->rc != HV_OK && !passes(op->rc) && (!corrupt || t->corrupt);
 
 	if (op && !op->ended_us)
 		return;
+	t->corrupt = corrupt;
 	t->proposed = false;
 	t->not_before_us = now_us + pause_after_us(op);
 	condition_set(CONDITION_ORIGINAL_NEEDED, t->name,
@@ -108,6 +113,7 @@ static void take_verdict(const struct cluster *c, const struct vm *vm, struct or
 		condition_set(CONDITION_ORIGINAL_ALTERED, t->name, t->changed ? verdict : NULL);
 		/* A move that has failed had this cause, or is tried again. */
 		condition_clear(CONDITION_ORIGINAL_NEEDED, t->name);
+		t->corrupt = false;
 	}
 	if (was_changed && !t->changed)
 		t->not_before_us = 0;
