@@ -14,6 +14,9 @@
 #define QEMU_FOLDER "/var/lib/libvirt/qemu"
 #define FILE_PREFIX "hvcluster-backup."
 #define DISK_ERRORS_MAX 64
+#define FINISH_TRIES 50
+#define FINISH_PAUSE_US 100000
+#define PORT_EVENTS_S 1 /* libvirt handles the waiting events before the next job begins */
 #define ALL_FILES QEMU_FOLDER "/domain-*/" FILE_PREFIX "*"
 
 /* The turn's file has no data. Its size is the holder's enum pull_user, which needs no room on the disk. */
@@ -47,6 +50,13 @@ static bool has_files(const char *pattern)
 bool pull_any(void)
 {
 	return has_files(ALL_FILES);
+}
+
+bool pull_has_files(virDomainPtr d)
+{
+	_cleanup_free_ char *pattern = pull_path(d, "*");
+
+	return has_files(pattern);
 }
 
 static bool is_connected(virDomainPtr d)
@@ -99,32 +109,54 @@ static bool is_paused_for_room(virDomainPtr d)
  * QEMU blames the VM's disk for a full scratch file, and another job's end may have made room since.
  * The guest is thus always resumed: if its own storage is full, QEMU pauses it again.
  */
-static void abort_job(virDomainPtr d)
+static bool abort_job(virDomainPtr d)
 {
 	_cleanup_free_ char *xml = virDomainBackupGetXMLDesc(d, 0);
 
-	if (xml && strstr(xml, "/" FILE_PREFIX PULL_SOCKET) && virDomainAbortJob(d) == 0 &&
-	    is_paused_for_room(d))
+	if (!xml || !strstr(xml, "/" FILE_PREFIX PULL_SOCKET) || virDomainAbortJob(d) != 0)
+		return false;
+	if (is_paused_for_room(d))
 		virDomainResume(d);
+	return true;
 }
 
-/* QEMU may have begun its part of a lost job, whose scratch files would then grow for ever. */
-static void abort_lost_job(virDomainPtr d, const char *pattern)
+/* Returns whether a disk had a block job of the backup. */
+static bool abort_block_jobs(virDomainPtr d, const char *pattern, unsigned flags)
 {
+	bool any = false;
 	glob_t found;
 
 	if (glob(pattern, GLOB_NOSORT, NULL, &found) != 0)
-		return;
-	for (size_t i = job_lock_is_lost(d) ? found.gl_pathc : 0; i-- > 0;) {
+		return false;
+	for (size_t i = 0; i < found.gl_pathc; i++) {
 		const char *disk = strrchr(found.gl_pathv[i], '.') + 1;
 		virDomainBlockJobInfo job;
 
-		if (strcmp(disk, PULL_SOCKET) != 0 &&
-		    virDomainGetBlockJobInfo(d, disk, &job, 0) == 1 &&
-		    job.type == VIR_DOMAIN_BLOCK_JOB_TYPE_BACKUP)
-			virDomainBlockJobAbort(d, disk, VIR_DOMAIN_BLOCK_JOB_ABORT_ASYNC);
+		if (strcmp(disk, PULL_SOCKET) == 0 ||
+		    strstr(found.gl_pathv[i], FILE_PREFIX PULL_PORT) ||
+		    virDomainGetBlockJobInfo(d, disk, &job, 0) != 1 ||
+		    job.type != VIR_DOMAIN_BLOCK_JOB_TYPE_BACKUP)
+			continue;
+		virDomainBlockJobAbort(d, disk, flags);
+		any = true;
 	}
 	globfree(&found);
+	return any;
+}
+
+/*
+ * libvirt has one thread for events. With a port's event it waits for the job's end, so it cannot finish
+ * the aborted job. A second, synchronous abort is refused, but finishes the job in the caller's thread.
+ */
+static void finish_for_ports(virDomainPtr d, const char *pattern)
+{
+	_cleanup_free_ char *marks = pull_path(d, PULL_PORT "*");
+
+	if (!has_files(marks))
+		return;
+	for (unsigned i = 0; i < FINISH_TRIES && abort_block_jobs(d, pattern, 0); i++)
+		usleep(FINISH_PAUSE_US);
+	sleep(PORT_EVENTS_S);
 }
 
 void pull_end(virDomainPtr d)
@@ -132,8 +164,11 @@ void pull_end(virDomainPtr d)
 	_cleanup_free_ char *pattern = pull_path(d, "*");
 
 	mirrors_end(d);
-	abort_lost_job(d, pattern);
-	abort_job(d);
+	/* QEMU may have begun its part of a lost job, whose scratch files would then grow for ever. */
+	if (has_files(pattern) && job_lock_is_lost(d))
+		abort_block_jobs(d, pattern, VIR_DOMAIN_BLOCK_JOB_ABORT_ASYNC);
+	if (abort_job(d))
+		finish_for_ports(d, pattern);
 	forget_checkpoints(d);
 	/* Without libvirt the job is still open, and is found by its files later. */
 	if (is_connected(d))
@@ -217,12 +252,11 @@ void pull_turn_end(virDomainPtr d, int turn)
 /* A killed program keeps its lock for as long as it hangs on storage. */
 void pull_end_left(virDomainPtr d, enum pull_user killed)
 {
-	_cleanup_free_ char *pattern = pull_path(d, "*");
 	int turn = pull_turn_open(d);
 	bool locked = turn >= 0 && set_lock(turn, LOCK_TURN, F_WRLCK);
 	off_t holder = holder_of(turn) & ~TURN_BEGINNING;
 
-	if (locked ? holder != PULL_NOBODY || has_files(pattern)
+	if (locked ? holder != PULL_NOBODY || pull_has_files(d)
 		   : turn < 0 || (holder == killed && killed != PULL_NOBODY)) {
 		await_beginning(d, turn);
 		pull_end(d);

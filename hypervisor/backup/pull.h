@@ -16,6 +16,7 @@
 #include <libvirt/libvirt.h>
 
 #define PULL_SOCKET "sock"
+#define PULL_PORT "port-" /* begins the name of a mark, see below */
 
 /* The one folder that AppArmor gives this QEMU. */
 char *pull_folder(virDomainPtr d);
@@ -23,6 +24,8 @@ char *pull_folder(virDomainPtr d);
 char *pull_path(virDomainPtr d, const char *name);
 /* Has any job left files? */
 bool pull_any(void);
+/* Has the domain's job files? They come before it, and go after it. Asks libvirt nothing. */
+bool pull_has_files(virDomainPtr d);
 
 enum pull_user { PULL_NOBODY, PULL_BACKUP, PULL_REPLICA };
 
@@ -44,5 +47,21 @@ void pull_turn_end(virDomainPtr d, int turn);
 void pull_end_left(virDomainPtr d, enum pull_user killed);
 /* The same for all domains; also removes the files that a power cut has left. */
 void pull_end_all(virConnectPtr v);
+
+/*
+ * ---- pull_ports.c
+ * libvirt handles the opening or closing of a guest's serial port only between jobs, and drops the event
+ * after 30 s. A guest agent that has started meanwhile would stay out of reach, and its guest seem hung.
+ * So hypervisord leaves a *mark* among the job's files, and a long job yields.
+ */
+
+/* The path of the mark for the port with this alias. NULL: the alias is malformed. */
+char *pull_port_mark(virDomainPtr d, const char *alias);
+/* Leaves the mark if the domain has a job. Asks libvirt nothing. */
+void pull_port_changed(virDomainPtr d, const char *alias);
+/* True: end the job now. Each such answer is counted, and their number is limited. `mark` may be NULL. */
+bool pull_yields_to_port(const char *folder, const char *mark, enum pull_user user);
+/* Resets that count, after a whole backup or round. */
+void pull_forget_yields(const char *folder, enum pull_user user);
 
 #endif

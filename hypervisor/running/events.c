@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/running/events.h"
 
+#include "hypervisor/backup/pull.h"
 #include "hypervisor/running/activate.h"
 #include "storage/guest_path.h"
+#include <jansson.h>
+#include <libvirt/libvirt-qemu.h>
 #include <libvirt/virterror.h>
 #include <pthread.h>
 #include <signal.h>
@@ -213,6 +216,18 @@ static void on_agent(virConnectPtr c _unused_, virDomainPtr d, int state, int re
 		post(d, &ev);
 }
 
+/* QEMU's event comes at once. libvirt's own one waits for the end of a backup job (pull.h). */
+static void on_port(virConnectPtr c _unused_, virDomainPtr d, const char *event _unused_,
+		    long long seconds _unused_, unsigned micros _unused_, const char *details,
+		    void *opaque _unused_)
+{
+	json_auto_t *port = details ? json_loads(details, 0, NULL) : NULL;
+	const char *alias = json_string_value(json_object_get(port, "id"));
+
+	if (alias)
+		pull_port_changed(d, alias);
+}
+
 static void on_job(virConnectPtr c _unused_, virDomainPtr d, virTypedParameterPtr p _unused_,
 		   int n _unused_, void *opaque _unused_)
 {
@@ -265,6 +280,8 @@ void events_register(virConnectPtr c)
 	/* Inventories make up for an event that cannot be registered. */
 	for (size_t i = 0; i < ARRAY_SIZE(wanted); i++)
 		virConnectDomainEventRegisterAny(c, NULL, wanted[i].id, wanted[i].fn, NULL, NULL);
+	virConnectDomainQemuMonitorEventRegister(c, NULL, "VSERPORT_CHANGE", on_port, NULL, NULL,
+						 0);
 }
 
 static atomic_bool coalescing;

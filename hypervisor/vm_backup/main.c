@@ -55,6 +55,7 @@
 
 const char *_Atomic scratch_folder;
 atomic_int held_turn = -1;
+const char *_Atomic agent_mark;
 static struct repo *_Atomic in_use;
 static struct store *_Atomic target_in_use;
 static pthread_mutex_t output = PTHREAD_MUTEX_INITIALIZER;
@@ -148,6 +149,8 @@ static void *watch(void *data)
 			     "backup target '%s' or the VM's storage does not answer, and the VM's "
 			     "replica waits",
 			     run->work->target->name);
+		if (scratch && pull_yields_to_port(scratch, agent_mark, PULL_BACKUP))
+			fail(HV_TRY_AGAIN, "the guest's agent has started or stopped");
 		if (lack)
 			fail(HV_NO_CAPACITY, "a backup must keep what the guest overwrites, and %s",
 			     lack);

@@ -93,6 +93,7 @@ static void begin_job(struct reader *l, bool last)
 
 	await_turn(l);
 	held_turn = -1; /* a slow freeze is no hanging target */
+	agent_mark = l->vm.agent_mark;
 	scratch_folder = l->vm.folder;
 	live_begin(&l->vm, &job);
 	activity.beats++;
@@ -275,6 +276,7 @@ void read_live(struct reading *r)
 	end_round(&l);
 	if (l.vm.count) {
 		read_slice(&l, true);
+		pull_forget_yields(l.vm.folder, PULL_BACKUP);
 		note_untracked(&l);
 	} else {
 		r->draft->time_s = wall_ms() / 1000;

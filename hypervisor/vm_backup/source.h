@@ -94,6 +94,7 @@ struct live {
 
 	virDomainPtr domain;
 	char *folder, *socket; /* of the scratch files; of the job */
+	char *agent_mark; /* see pull.h; never freed. NULL: the VM has no channel for an agent */
 	int turn;
 	bool had_turn, had_job;
 	char *next; /* the bitmap that the next job begins */

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "hypervisor/backup/bitmap_layers.h"
 #include "hypervisor/conn.h"
+#include "hypervisor/definition/domain_guest.h"
 #include "hypervisor/running/job_lock.h"
 #include "hypervisor/xml/live_xml.h"
 
@@ -153,6 +154,15 @@ static void add_live_disk(struct live *l, const char *name)
 	l->count++;
 }
 
+static char *find_agent_mark(const struct live *l)
+{
+	TREE_NAMED (n, tree_section(l->doc, "devices"), "channel")
+		if (tree_is(n, "target", "name", DOMAIN_AGENT_CHANNEL) &&
+		    tree_get(n, "alias", "name"))
+			return pull_port_mark(l->domain, tree_get(n, "alias", "name"));
+	return NULL;
+}
+
 void live_look(struct live *l)
 {
 	_cleanup_free_ char *xml = live_xml(l->domain, 0);
@@ -163,6 +173,8 @@ void live_look(struct live *l)
 		fail_libvirt(l, "the VM's disks");
 	xmlFreeDoc(l->doc);
 	l->doc = xml_read(xml);
+	if (!l->agent_mark)
+		l->agent_mark = find_agent_mark(l);
 	l->count = 0;
 	TREE_NAMED (disk, tree_section(l->source->doc, "devices"), "disk")
 		if (source_has(l->source, disk))

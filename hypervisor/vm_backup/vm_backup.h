@@ -24,6 +24,8 @@ struct repo *open_repo(struct store *s, const char *uuid, bool create);
 extern const char *_Atomic scratch_folder;
 /* The file of that job's turn (pull.h). The program ends if it hangs while a replica waits there. */
 extern atomic_int held_turn;
+/* The mark of the VM's agent (pull.h), or NULL. The program ends if that job is to yield. */
+extern const char *_Atomic agent_mark;
 
 /* ---- read.c: the verb READ */
 struct reading {

@@ -51,6 +51,7 @@ struct sender {
 	struct source source;
 	struct line line;
 	struct live *open_job; /* NULL: none */
+	bool yields;	       /* that job is to end for the guest's agent (pull.h) */
 	bool migrates;	       /* it works for a migration's job, and gets no changed duties */
 	bool follows;	       /* the keeper gets each write, so the migration may begin */
 	bool guest_waits;      /* for the keeper, which therefore gets little time */

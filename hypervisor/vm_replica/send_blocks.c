@@ -76,13 +76,20 @@ static uint64_t wait_until(const struct work *w)
 	return mono_us() + STALL_US + (limit ? queued * HV_US_PER_S / limit : 0);
 }
 
-/* A job without a deadline may take hours on a slow line, and a backup must not wait for that. */
+static bool yields_to_agent(struct sender *s)
+{
+	s->yields = s->yields ||
+		    pull_yields_to_port(s->open_job->folder, s->open_job->agent_mark, PULL_REPLICA);
+	return s->yields;
+}
+
+/* A job without a deadline may take hours on a slow line. Neither a backup nor libvirt can wait. */
 static bool time_is_up(const struct work *w)
 {
 	if (w->deadline_us)
 		return mono_us() >= w->deadline_us;
 	return w->s->open_job && mono_us() - w->began_us >= LIVE_JOB_MS * HV_US_PER_MS &&
-	       pull_turn_is_wanted(w->s->open_job->turn);
+	       (pull_turn_is_wanted(w->s->open_job->turn) || yields_to_agent(w->s));
 }
 
 /* ---- looking ahead */

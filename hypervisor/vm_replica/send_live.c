@@ -170,6 +170,7 @@ static Hv__RoundPoint *run_job(struct sender *s, struct live *l, const struct vi
 	live_begin(l, &job);
 	s->snapshot = l->snapshot;
 	s->open_job = l;
+	s->yields = false;
 	point = point_make(s);
 	point->frozen = job.frozen;
 	SEND_EACH (d, s)
@@ -205,6 +206,8 @@ static bool advance(struct sender *s, struct live *l)
 	}
 	point = run_job(s, l, &v);
 	whole = point != NULL;
+	if (whole)
+		pull_forget_yields(l->folder, PULL_REPLICA);
 	round_mark(s, l->bitmap, point);
 	live_tidy(l, REPLICA_BITMAP_PREFIX);
 	return whole;

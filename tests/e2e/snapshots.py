@@ -12,6 +12,7 @@ SECOND_XML = f"<disk type='file' device='disk'><driver name='qemu' type='raw' ca
 # A file holds its own name, and is reported on the serial port once it is synced.
 WRITER = "touch /writing; n=0; while [ -e /writing ]; do n=$((n+1)); echo {0}-$n >/data/f/{0}-$n && sync &&" \
     " echo \"synced {0}-$n.\" >/dev/ttyS0; usleep 150000; done"
+RESTART_AGENT = "sleep 1; set -- $(tr '\\0' ' ' </proc/$(pidof qemu-ga)/cmdline); killall -9 qemu-ga; sleep 1; setsid \"$@\" &"
 
 
 class Guest:

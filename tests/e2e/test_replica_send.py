@@ -13,6 +13,7 @@ import pytest
 from backups import TARGET, bitmaps, write
 from duties import CA, Hypervisord, install
 from labkit import PATIENCE, wait_until
+from snapshots import RESTART_AGENT
 from vm_backup import Vm, answer_of, pack
 from vm_replica import edited_state, rot
 
@@ -355,6 +356,23 @@ def test_the_guest_is_frozen_on_request_and_once_an_hour(lab, replica):
     replica.keep(hold=True, want_frozen=True)
     assert not replica.sender.round(replica.send())["frozen"]
     assert sum(r["frozen"] for r in replica.sender.reports) == 1
+
+
+@pytest.mark.parametrize("replica", [{"options": ["--rich"]}], indirect=True, ids=["agent"])
+def test_an_agent_that_restarts_in_a_long_job_stays_in_reach(lab, replica):
+    """A frozen job runs to its end, which takes 80 s here. libvirt waits 30 s for that with each of the two events."""
+    lab.wait_agent("host1", VM)
+    replica.caught_up(replica.send(freeze_timeout_s=90))
+    replica.withdraw()
+    lab.guest_output("host1", VM, "dd if=/dev/urandom of=/data/noise bs=1M count=16; sync")
+    replica.keep(hold=True, want_frozen=True)
+    replica.send(bytes_per_s=200_000)
+    wait_until(replica.has_open_job, PATIENCE, "a job")
+    lab.in_guest("host1", VM, RESTART_AGENT)
+    time.sleep(70)
+    assert lab.ask_agent("host1", VM, "guest-ping") is not None
+    replica.keep()
+    replica.caught_up(replica.send(bytes_per_s=0))
 
 
 def test_the_nvram_is_sent_only_when_it_has_changed(lab, replica):

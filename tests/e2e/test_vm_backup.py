@@ -10,7 +10,7 @@ from backups import PASSWORD, TARGET, Backups, add_tiny, bitmaps, contents, disk
 from holds import Hold
 from labkit import PATIENCE, wait_until
 from machines import TOP
-from snapshots import NAME, SLOW, Guest
+from snapshots import NAME, RESTART_AGENT, SECOND, SLOW, Guest
 from support import allow_slow_restarts, assert_alive, boots, restart_daemon
 
 VM = "web"
@@ -166,6 +166,37 @@ def test_a_writing_guest_is_backed_up_while_it_moves_and_fails(lab, cluster, tmp
     cluster.run("vm", "set", NAME, "freeze=off")
     assert "not frozen: the VM has freeze=off" in backups.take(NAME)["said"]
     assert cluster.json("backups", "status", NAME)["vms"][0]["state"] == "ok"
+
+
+def begin_long_job(cluster, mib):
+    """A raw disk is read in one job, which takes a second for each MiB."""
+    backups = Backups(cluster, "--bandwidth", "1M")
+    db = Guest(cluster)
+    cluster.run("disk", "resize", NAME, "vdb", f"{mib}M")
+    db.lab.exec(db.host, "dd", "if=/dev/urandom", f"of={SECOND}", "bs=1M", f"count={mib}", "conv=notrunc,fsync")
+    command = backups.begin(NAME)
+    backups.wait_open_job(NAME)
+    return backups, db, command
+
+
+@pytest.mark.hosts(2)
+def test_an_agent_that_restarts_in_a_long_job_stays_in_reach(lab, cluster):
+    """libvirt waits 30 s for the job's end with each of the two events."""
+    backups, db, command = begin_long_job(cluster, 80)
+    lab.in_guest(db.host, NAME, RESTART_AGENT)
+    point = backups.finish(NAME, command)
+    assert lab.ask_agent(db.host, NAME, "guest-ping") is not None
+    assert backups.disk(point, "vdb") == (lab.shared / SECOND.removeprefix("/srv/vms/")).read_bytes()
+
+
+@pytest.mark.hosts(2)
+def test_an_agent_that_keeps_restarting_prevents_no_backup(lab, cluster):
+    """Four jobs of 15 s do not get through the disk."""
+    backups, db, command = begin_long_job(cluster, 110)
+    lab.in_guest(db.host, NAME, f"while true; do {RESTART_AGENT} sleep 3; done")
+    said, _ = command.communicate(timeout=2 * SLOW)
+    assert command.returncode == 0, said
+    assert backups.disk(backups.named_in(NAME, said), "vdb") == (lab.shared / SECOND.removeprefix("/srv/vms/")).read_bytes()
 
 
 @pytest.mark.needs("tests/integration/vm_backup_faulty")
