@@ -14,9 +14,11 @@
 #define YIELDS_MAX 4
 
 /* The count's file has no data, so it needs no room on the disk: its size is the count. */
-static char *count_path(const char *folder, enum pull_user user)
+static int open_count(const char *folder, enum pull_user user, int flags)
 {
-	return hv_xasprintf("%s/hvcluster-yields.%d", folder, (int)user);
+	_cleanup_free_ char *path = hv_xasprintf("%s/hvcluster-yields.%d", folder, (int)user);
+
+	return open(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC | flags, 0600);
 }
 
 char *pull_port_mark(virDomainPtr d, const char *alias)
@@ -37,7 +39,6 @@ void pull_port_changed(virDomainPtr d, const char *alias)
 
 bool pull_yields_to_port(const char *folder, const char *mark, enum pull_user user)
 {
-	_cleanup_free_ char *path = NULL;
 	struct stat st;
 	bool yields;
 	int fd;
@@ -45,8 +46,7 @@ bool pull_yields_to_port(const char *folder, const char *mark, enum pull_user us
 	if (!mark || lstat(mark, &st) != 0 ||
 	    llabs((long long)(wall_ms() / 1000) - st.st_mtime) < WAIT_S)
 		return false;
-	path = count_path(folder, user);
-	fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0600);
+	fd = open_count(folder, user, O_CREAT);
 	if (fd < 0)
 		return false;
 	yields =
@@ -57,7 +57,8 @@ bool pull_yields_to_port(const char *folder, const char *mark, enum pull_user us
 
 void pull_forget_yields(const char *folder, enum pull_user user)
 {
-	_cleanup_free_ char *path = count_path(folder, user);
+	int fd = open_count(folder, user, O_TRUNC);
 
-	unlink(path);
+	if (fd >= 0)
+		close(fd);
 }
