@@ -30,6 +30,8 @@ def relay(source: socket.socket, target: socket.socket, delay: float) -> None:
     try:
         while data := source.recv(1 << 20):
             under_way.put((time.monotonic() + delay, data))
+    except ConnectionResetError:
+        pass    # A killed party resets its line if it has unread bytes.
     finally:
         under_way.put((0, b""))
 
