@@ -20,8 +20,7 @@ struct original_try {
 	hv_op_id after_op; /* the proposed move is the VM's first task after this operation */
 	bool proposed;
 	bool changed; /* an original has, says the VM's host */
-	bool
-	    corrupt; /* the latest move has failed with HV_CORRUPT, and no verdict has explained it */
+	bool corrupt; /* the latest move has found damage that no verdict explains */
 	uint64_t not_before_us;
 };
 
@@ -81,18 +80,21 @@ static uint64_t pause_after_us(const struct operation *op)
 	return op->rc == HV_CORRUPT ? REFUSED_US : ORIGINAL_RETRY_US;
 }
 
-/* A move may meet a changed original before the host's verdict does, which comes before the next try. */
 static void take_result(const struct cluster *c, struct original_try *t, uint64_t now_us)
 {
 	const struct operation *op = move_of(c, t);
 	bool corrupt = op && op->rc == HV_CORRUPT;
-	bool failed = op && op->rc != HV_OK && !passes(op->rc) && (!corrupt || t->corrupt);
+	bool awaits_verdict = corrupt && !t->corrupt;
+	bool failed = op && op->rc != HV_OK && !passes(op->rc);
 
 	if (op && !op->ended_us)
 		return;
 	t->corrupt = corrupt;
 	t->proposed = false;
 	t->not_before_us = now_us + pause_after_us(op);
+	/* The damage may be a changed original, which the host reports before the next try. */
+	if (awaits_verdict)
+		return;
 	condition_set(CONDITION_ORIGINAL_NEEDED, t->name,
 		      !failed	 ? NULL
 		      : op->text ? op->text
