@@ -24,7 +24,7 @@ char *pull_folder(virDomainPtr d);
 char *pull_path(virDomainPtr d, const char *name);
 /* Has any job left files? */
 bool pull_any(void);
-/* Has the domain's job files? They come before it, and go after it. Asks libvirt nothing. */
+/* Does this domain have a job's files? They exist before and after the job. Asks libvirt nothing. */
 bool pull_has_files(virDomainPtr d);
 
 enum pull_user { PULL_NOBODY, PULL_BACKUP, PULL_REPLICA };
@@ -52,7 +52,7 @@ void pull_end_all(virConnectPtr v);
  * ---- pull_ports.c
  * libvirt handles the opening or closing of a guest's serial port only between jobs, and drops the event
  * after 30 s. A guest agent that has started meanwhile would stay out of reach, and its guest seem hung.
- * So hypervisord leaves a *mark* among the job's files, and a long job yields.
+ * hypervisord therefore leaves a *mark* among the job's files, and a long job *yields*: it ends early.
  */
 
 /* The path of the mark for the port with this alias. NULL: the alias is malformed. */

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* A long job yields after half of libvirt's patience. A short one has ended by then. */
+/* A long job yields after half of the 30 s that libvirt waits. A short one has ended by then. */
 #define WAIT_S 15
 /* An agent that keeps restarting must not prevent every backup. Four yields cover two reboots. */
 #define YIELDS_MAX 4
