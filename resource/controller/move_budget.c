@@ -36,6 +36,12 @@ bool moves_enough(struct cluster *c, const struct vm *vm)
 	       moves_rest_until(c, vm->uplink.rest_us);
 }
 
+void moves_look_again(struct cluster *c)
+{
+	if (c->restless_us > c->now_us)
+		c->restless_us = c->now_us;
+}
+
 void moves_tick(struct cluster *c)
 {
 	if (!c->restless_us || c->restless_us > c->now_us)

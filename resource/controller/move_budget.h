@@ -19,6 +19,8 @@
 bool moves_enough(struct cluster *c, const struct vm *vm);
 /* Is that time still to come? If so, all that waits is looked at again then. */
 bool moves_rest_until(struct cluster *c, uint64_t over_us);
+/* A pause has ended early. All pauses share one timer: it rings now, and the others set it anew. */
+void moves_look_again(struct cluster *c);
 /* The pause of a VM that was moved too often may be over: if so, looks again at all that waits. */
 void moves_tick(struct cluster *c);
 /* Its VMs may be moved anew: an administrator has changed what they are moved for. */

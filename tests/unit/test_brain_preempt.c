@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Room that is made for a VM of higher priority: who gives way, and who does not. */
+#include "resource/state/cluster_priv.h"
 #include "tests/unit/brain_rules.h"
 
 #include <criterion/criterion.h>
@@ -254,6 +255,58 @@ Test(brain_preempt, a_vm_whose_start_fails_evicts_ever_more_rarely)
 	vm_start(w, "top", ""); /* the administrator has mended it */
 	all_succeed(w);
 	assert_vm(w, "top", VM_RUNNING, 1);
+	world_free(w);
+}
+
+Test(brain_preempt, the_pause_of_evictions_leaves_no_timer_when_it_ends_early)
+{
+	enum { STOPPED, REMOVED, MENDED, GOT_ROOM, ENDS };
+
+	for (int end = 0; end < ENDS; end++) {
+		struct world *w = count_world(1);
+
+		set(w, "preemption", "on");
+		runs_on(w, "low", 8000, 0, "host1");
+		vm_add(w, "top", 8000, 9, true);
+		evictions_in_vain(w, 3);
+		cr_assert_gt(w->c->restless_us, w->c->now_us);
+		if (end == STOPPED)
+			vm_stop(w, "top", false);
+		else if (end == REMOVED)
+			vm_remove(w, "top", true);
+		else if (end == MENDED)
+			vm_start(w, "top", "");
+		else
+			vm_stop(w, "low", false);
+		all_succeed(w);
+		tick(w, 1);
+		cr_assert_eq(w->c->restless_us, 0, "end %d", end);
+		world_free(w);
+	}
+}
+
+Test(brain_preempt, the_pause_of_one_vm_outlasts_that_of_another)
+{
+	struct world *w = count_world(1);
+
+	set(w, "preemption", "on");
+	runs_on(w, "low", 8000, 0, "host1");
+	vm_add(w, "top", 8000, 9, true);
+	vm_add(w, "other", 8000, 9, true);
+	for (int i = 0; i < 36; i++) {
+		if (vm_op(w, "other"))
+			result(w, "other", HV_FAILED, ABSENT);
+		else if (vm_op(w, "top"))
+			result(w, "top", HV_FAILED, ABSENT);
+		else if (vm_op(w, "low"))
+			result(w, "low", HV_OK,
+			       vm_op(w, "low")->kind == OP_VM_STOP ? ABSENT : RUNNING);
+		tick(w, 5000);
+	}
+	assert_vm(w, "other", VM_BLOCKED, 0);
+	vm_stop(w, "other", false);
+	cr_assert_eq(evictions_in_vain(w, 3), 0);
+	cr_assert_eq(evictions_in_vain(w, 17), 1);
 	world_free(w);
 }
 

@@ -8,6 +8,7 @@
 #include "resource/controller/maintenance/node_shutdown.h"
 #include "resource/controller/vm/outage.h"
 #include "resource/controller/vm/overlay.h"
+#include "resource/controller/preempt.h"
 #include "resource/controller/reservation.h"
 #include "resource/controller/maintenance/roll_tied.h"
 #include "resource/controller/vm/route.h"
@@ -101,6 +102,7 @@ void vm_move(struct cluster *c, struct vm *vm, enum vm_state to, struct why why)
 	guest_moves(c, vm, to);
 	readiness_vm_moves(c, vm, to);
 	saved_state_changes(c, vm, to);
+	preempt_end_rest(c, vm);
 	vm->departure = DEPART_STOP;
 	vm_set_state(c, vm, to);
 	vm_set_retry(c, vm, 0);
