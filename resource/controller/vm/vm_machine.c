@@ -165,6 +165,7 @@ void vm_running(struct cluster *c, struct vm *vm, struct why why)
 {
 	failover_vm_settled(c, vm, true, HV_OK);
 	moves_spend(c, vm);
+	preempt_end_rest(c, vm);
 	vm->arriving = false;
 	vm->attempts = 0;
 	vm->local_tries = 0;
