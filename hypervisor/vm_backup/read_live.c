@@ -221,6 +221,7 @@ static bool read_slice(struct reader *l, bool last)
 	if (last)
 		l->r->firmware = firmware_latest(l->r->run->xml, l->r->run->state_dir);
 	complete = read_disks(l, l->vm.socket, last);
+	agent_mark = NULL; /* the job ends anyway */
 	live_end(&l->vm);
 	scratch_folder = NULL;
 	judge_originals(l->r); /* the basis would outlive the original's repair */
