@@ -17,6 +17,7 @@
 
 #define EXPORT "volume"
 #define START_POLL_MS 20
+#define PROGRESS_POLL_MS 200
 
 struct side {
 	char *address;
@@ -65,6 +66,20 @@ static struct side side_of(const struct open_volume *o)
 	return (struct side){.address = hv_xstrdup(o->address), .socket = -1};
 }
 
+/* The kernel does not count what qemu-img reads from sockets, so the server tells of that progress. */
+static void await_comparison(struct program *p, struct program *server)
+{
+	uint64_t served_us = 0;
+
+	while (!program_wait(p, PROGRESS_POLL_MS)) {
+		progress_pass_on(p);
+		if (server && program_progress_us(server) != served_us) {
+			served_us = program_progress_us(server);
+			progress_advance();
+		}
+	}
+}
+
 void volume_check_same(const struct open_volume *original, struct volume copy)
 {
 	_cleanup_(volume_close) struct open_volume opened = volume_open(copy, false);
@@ -72,7 +87,7 @@ void volume_check_same(const struct open_volume *original, struct volume copy)
 	_cleanup_program_ struct program *p =
 	    qemu_img_compare(a.address, original->volume.format, b.address, copy.format);
 
-	await_program(p);
+	await_comparison(p, a.server);
 	if (program_status(p) == QEMU_IMG_DIFFERENT)
 		fail(HV_IO, "%s differs from its original %s: check both storages", copy.name,
 		     original->volume.name);

@@ -7,6 +7,7 @@
 
 #include "backup/nbd.h"
 #include "backup/nbd_server.h"
+#include "base/progress_mark.h"
 #include "proto/rbd_source.h"
 #include "storage/tracking.h"
 
@@ -90,7 +91,10 @@ struct served {
 
 static bool read_range(void *user, uint8_t *ret, size_t len, uint64_t offset)
 {
-	return rbd_read(((struct served *)user)->image, offset, len, (char *)ret) == (ssize_t)len;
+	const ssize_t got = rbd_read(((struct served *)user)->image, offset, len, (char *)ret);
+
+	progress_mark();
+	return got == (ssize_t)len;
 }
 
 static bool has_data(struct served *s, uint64_t offset)
