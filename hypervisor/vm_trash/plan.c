@@ -68,6 +68,29 @@ static bool joins_snapshots(const struct planning *p)
 	return p->now && !entry_is(p->part, TRASH_REPLACED);
 }
 
+/* An image with snapshots or clones that were made in its storage has never gone to the trash. */
+static bool has_stayed(const struct planning *p, size_t n)
+{
+	const Hv__TrashItem *item = p->part->items[n];
+
+	return !p->present[n] && *item->name != '/' && !item->unfilled &&
+	       entry_is(p->part, TRASH_REPLACED) &&
+	       texts_have(p->back->places, p->back->n_places, item->place) &&
+	       trash_name_exists(item->name, false);
+}
+
+/* The snapshots of such an image are still on it, unless somebody has deleted them there. */
+static void add_stayed_snapshots(struct planning *p)
+{
+	for (size_t i = 0; i < p->record->n_snapshot_files; i++) {
+		const char *file = p->record->snapshot_files[i];
+		size_t item = holder_of(p->part, file);
+
+		if (item != TRASH_NO_ITEM && has_stayed(p, item) && trash_name_exists(file, false))
+			MESSAGE_APPEND(p->back, staying, hv_xstrdup(file));
+	}
+}
+
 static bool has_all_snapshots(const struct planning *p)
 {
 	for (size_t i = 0; i < p->record->n_snapshot_files; i++) {
@@ -268,17 +291,6 @@ static bool stays_without_item(struct planning *p, xmlNodePtr disk)
 	if (!entry_is(p->part, TRASH_DISK))
 		REMARK(p, "disk %s is left out, because it was not discarded", device_key(disk));
 	return false;
-}
-
-/* An image with snapshots or clones that were made in its storage has never gone to the trash. */
-static bool has_stayed(const struct planning *p, size_t n)
-{
-	const Hv__TrashItem *item = p->part->items[n];
-
-	return !p->present[n] && *item->name != '/' && !item->unfilled &&
-	       entry_is(p->part, TRASH_REPLACED) &&
-	       texts_have(p->back->places, p->back->n_places, item->place) &&
-	       trash_name_exists(item->name, false);
 }
 
 /* False: the disk is to be taken out. */
@@ -487,8 +499,10 @@ Hv__TrashPlan *trash_plan(const Hv__TrashJob *job)
 	message_set(&back->name, job->query->name);
 	message_set(&back->kind, part->entry->kind);
 	message_set(&back->project, part->entry->project);
-	if (now)
+	if (now) {
 		swap_begin(&p);
+		add_stayed_snapshots(&p);
+	}
 	if (*why_new_identity(&p))
 		back->new_uuid = random_uuid();
 	add_remarks(&p);

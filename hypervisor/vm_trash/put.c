@@ -372,6 +372,26 @@ static char *prepared_place(const Hv__TrashJob *job, const char *name)
 	return is_prepared_at(job, own, name) ? steal_ptr(own) : steal_ptr(now);
 }
 
+/* A snapshot would have gone with its volume, so it is not deleted if that has stayed. */
+static void keep_with_volume(const Hv__TrashJob *job, const char *snapshot)
+{
+	_cleanup_free_ char *name = volume_name_without_snapshot(snapshot);
+	_cleanup_free_ char *place = place_for(job, name);
+	_cleanup_message_ Hv__TrashPart *part = place ? part_with(job, place, name) : NULL;
+	size_t item = part ? entry_item(part, name) : TRASH_NO_ITEM;
+
+	if (item != TRASH_NO_ITEM && part->items[item]->wanted && part->state == TRASH_STATE(KEPT))
+		fail(HV_REFUSED, "%s stays with its image", snapshot);
+}
+
+/* An image with foreign snapshots or clones would stay in the trash for good. */
+static void check_may_go(const Hv__TrashItem *item)
+{
+	volume_check_unused(item->name);
+	if (!item->small)
+		volume_check_removable(item->name);
+}
+
 static void put_one(const Hv__TrashJob *job, const char *name, struct outcome *o)
 {
 	_cleanup_free_ char *place = prepared_place(job, name);
@@ -383,26 +403,27 @@ static void put_one(const Hv__TrashJob *job, const char *name, struct outcome *o
 	/* A revert also clears away what earlier tasks have left. */
 	if (reverts && item == TRASH_NO_ITEM && !texts_have(job->prepared, job->n_prepared, name))
 		return;
-	if (item == TRASH_NO_ITEM && is_alone(job, name)) /* the image lacks layering */
+	if (item == TRASH_NO_ITEM && is_alone(job, name)) {
+		keep_with_volume(job, name); /* else the image lacks layering */
 		return;
-	if (item != TRASH_NO_ITEM && !part->items[item]->alone &&
-	    (entry_is(part, TRASH_DISK) || entry_is(part, TRASH_REPLACED))) {
-		volume_check_unused(name);
-		/* An image with foreign snapshots or clones would stay in the trash for good. */
-		if (!part->items[item]->small)
-			volume_check_removable(name);
 	}
+	if (item != TRASH_NO_ITEM && entry_is(part, TRASH_DISK))
+		check_may_go(part->items[item]);
 	/* A removal finds its own part held after a crash within trash_put_undo(). */
 	if (item != TRASH_NO_ITEM &&
 	    (part->state == TRASH_STATE(PREPARED)
 		 ? !given_up
 		 : part->state == TRASH_STATE(HELD) && entry_is(part, TRASH_VM)))
 		trash_mark(part, TRASH_STATE(KEPT), entry_now_ms(job));
+	if (item != TRASH_NO_ITEM && part->state == TRASH_STATE(KEPT))
+		entry_watch_until(job, place, entry_expires_ms(part));
+	/* The entry is kept even if its only disk stays: it has the definition and the firmware state. */
+	if (item != TRASH_NO_ITEM && !part->items[item]->alone && entry_is(part, TRASH_REPLACED))
+		check_may_go(part->items[item]);
 	if (item == TRASH_NO_ITEM || part->state != TRASH_STATE(KEPT)) {
 		miss(job, name, place, given_up, o);
 		return;
 	}
-	entry_watch_until(job, place, entry_expires_ms(part));
 	volume_set_aside(name, part, item);
 	if (part->items[item]->unfilled && !o->lost)
 		o->lost = hv_xstrdup("the disks that were still being filled cannot come back");

@@ -287,6 +287,30 @@ def test_a_restore_is_undone_although_an_image_with_a_foreign_snapshot_has_staye
     do(storages, f"disk attach user {image.removeprefix('vms/')} storage=ceph")     # goes with that VM
 
 
+@pytest.mark.parametrize("snapshots", ["none", "early"])
+def test_a_restore_is_undone_although_the_only_image_has_stayed(storages, snapshots):
+    vm = storages.create("db", "ceph")
+    storages.backups.take("db")
+    early = vm.as_now()
+    if snapshots == "early":
+        vm.do("snapshot-create", "early")
+    vm.run_and_write()
+    do(storages, "vm set db vcpus=2")
+    before, image = seen(vm), vm.source()
+    storages.ceph.rbd("snap", "create", f"{image}@mine")
+    had = storages.ceph.snapshots(image)
+    assert "is kept" in vm.do("restore", "--replace", "--delete-snapshots", "--yes")
+    assert storages.ceph.snapshots(image) == had
+    [entry] = storages.entries()
+    swap(vm, entry)
+    assert seen(vm) == before
+    vm.check("ceph")
+    if snapshots == "early":
+        vm.do("snapshot-revert", "early", "--purge")
+        early.check("ceph")
+    storages.ceph.rbd("snap", "rm", f"{image}@mine")
+
+
 @each_kind
 def test_a_revert_is_undone_and_done_again(storages, kind):
     vm, states = with_snapshots(storages, kind)
