@@ -44,6 +44,8 @@ struct redaction {
 void redact_message(ProtobufCMessage *m, const struct redaction *how);
 /* Writes stars over the secrets. The text need not be well-formed. */
 void redact_xml(char *xml, size_t len, struct secrets *found);
+/* The same for a text that makes the VM again: of its OEM strings only credentials are hidden. */
+void redact_xml_sparingly(char *xml, size_t len);
 
 enum mark { MARK_SECRET, MARK_PRIVATE, MARK_XML, MARK_PACKED };
 struct field_mark {

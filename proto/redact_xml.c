@@ -10,6 +10,7 @@
 #define BLANKS " \t\r\n"
 #define NAME_SIZE 64
 #define GUESS_LEAST 24
+#define CREDENTIAL "io.systemd.credential"
 
 /* A URL's query, an entry of fw_cfg and an OEM string are guesses: often they are a number, or a VM's name. */
 enum secrecy { PLAIN, GUESSED, CERTAIN };
@@ -211,8 +212,17 @@ static enum secrecy secrecy_of(bool certain, bool guessed)
 	return guessed ? GUESSED : PLAIN;
 }
 
+/* `at` is within an element without children. */
+static bool has_credential(const char *at, const char *end)
+{
+	const char *stop = memmem(at, (size_t)(end - at), "</", 2);
+
+	return memmem(at, (size_t)((stop ? stop : end) - at), CREDENTIAL, strlen(CREDENTIAL));
+}
+
 /* `at` is behind the '<'. Returns the tag's end. *ret_secret: of the text that follows. */
-static char *redact_tag(char *at, char *end, struct secrets *found, enum secrecy *ret_secret)
+static char *redact_tag(char *at, char *end, bool sparing, struct secrets *found,
+			enum secrecy *ret_secret)
 {
 	char element[NAME_SIZE], named[NAME_SIZE] = "", *value = NULL, *value_end = NULL;
 	bool for_guest;
@@ -239,14 +249,15 @@ static char *redact_tag(char *at, char *end, struct secrets *found, enum secrecy
 	if (value && is_secret(named)) /* <qemu:env>, <qemu:property> */
 		redact_value(value, value_end, CERTAIN, found);
 	/* An entry of fw_cfg is a guest's whole configuration. One without a name is an OEM string, as for systemd's credentials. */
-	for_guest = text_starts(named, "opt/") || (strcmp(element, "entry") == 0 && !*named);
+	for_guest = text_starts(named, "opt/") || (strcmp(element, "entry") == 0 && !*named &&
+						   (!sparing || has_credential(at, end)));
 	*ret_secret =
 	    at[-1] == '/' ? PLAIN : secrecy_of(is_secret(element) || is_secret(named), for_guest);
 	return at + begins(at, end, ">");
 }
 
 /* A comment may hold a former element. Its quotes need not pair, so it is read apart, with `nested`. */
-static void redact_part(char *at, char *end, bool nested, struct secrets *found)
+static void redact_part(char *at, char *end, bool nested, bool sparing, struct secrets *found)
 {
 	static const char *const spans[][2] = {{"<![CDATA[", "]]>"}, {"<!--", "-->"}, {"<?", "?>"}};
 	enum secrecy secret = PLAIN;
@@ -261,7 +272,7 @@ static void redact_part(char *at, char *end, bool nested, struct secrets *found)
 		while (i < ARRAY_SIZE(spans) && (nested || !begins(stop, end, spans[i][0])))
 			i++;
 		if (i == ARRAY_SIZE(spans)) {
-			at = redact_tag(stop + 1, end, found, &secret);
+			at = redact_tag(stop + 1, end, sparing, found, &secret);
 			continue;
 		}
 		at = stop + strlen(spans[i][0]);
@@ -269,12 +280,17 @@ static void redact_part(char *at, char *end, bool nested, struct secrets *found)
 		if (secret != PLAIN && i == 0)
 			redact_value(at, stop ? stop : end, secret, found);
 		else
-			redact_part(at, stop ? stop : end, true, found);
+			redact_part(at, stop ? stop : end, true, sparing, found);
 		at = stop ? stop + strlen(spans[i][1]) : end;
 	}
 }
 
 void redact_xml(char *xml, size_t len, struct secrets *found)
 {
-	redact_part(xml, xml + len, false, found);
+	redact_part(xml, xml + len, false, false, found);
+}
+
+void redact_xml_sparingly(char *xml, size_t len)
+{
+	redact_part(xml, xml + len, false, true, NULL);
 }

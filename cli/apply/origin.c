@@ -200,7 +200,7 @@ json_t *origin_exported_xml(const char *xml)
 
 	if (end)
 		cut(digests, end + 1);
-	redact_xml(copy, strlen(copy), NULL);
+	redact_xml_sparingly(copy, strlen(copy));
 	ended = hv_xasprintf("%s%s", copy, text_ends(copy, "\n") ? "" : "\n");
 	return json_text(ended);
 }

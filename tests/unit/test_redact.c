@@ -131,6 +131,15 @@ Test(redact, a_guess_is_hidden_but_only_a_long_one_is_learned)
 	cr_assert_eq(found.count, 1);
 }
 
+Test(redact, an_export_keeps_oem_strings_that_are_no_credentials)
+{
+	char xml[] = "<entry>rack:7</entry><entry>io.systemd.credential:a=b</entry>" VNC;
+
+	redact_xml_sparingly(xml, strlen(xml));
+	cr_assert_str_eq(xml, "<entry>rack:7</entry><entry>*************************</entry>"
+			      "<graphics passwd='******'/>");
+}
+
 Test(redact, a_key_in_corosync_conf_leaves_commands_and_states)
 {
 	_cleanup_message_ Hv__QuorumDevice *device = MESSAGE_NEW(quorum_device);
