@@ -317,6 +317,14 @@ groups:
           summary: "The replica of VM {{ $labels.vm }} is far behind"
           description: "'hvcluster replica list {{ $labels.vm }}' says why."
 
+      - alert: HvclusterReplicaDamaged
+        expr: max by (cluster, vm) (hvcluster_vm_replica_damaged) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The replica of VM {{ $labels.vm }} is damaged"
+          description: "'hvcluster replica list {{ $labels.vm }}' says why."
+
       - alert: HvclusterReplicaNeedsAdministrator
         expr: max by (cluster, state) (hvcluster_replica_vms{state=~"decide|waiting|refused|ended"}) > 0
         for: 5m

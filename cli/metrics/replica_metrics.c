@@ -24,7 +24,8 @@ static void put_summary(struct exposition *e, const Hv__ReplicaSummary *s)
 /* name, condition, value of `vm`, help */
 #define VM_METRICS(X) \
 	X("vm_replica_behind_seconds", vm->whole, (vm->behind_ms + 999) / 1000, "Age of the VM's replica, once it is complete.") \
-	X("vm_replica_late", 1, strcmp(vm->state, "behind") == 0 || strcmp(vm->state, "damaged") == 0, "Whether the VM's replica is much older than its interval, or damaged.") \
+	X("vm_replica_late", 1, strcmp(vm->state, "behind") == 0, "Whether the VM's replica is much older than its interval.") \
+	X("vm_replica_damaged", 1, strcmp(vm->state, "damaged") == 0, "Whether the VM's replica is damaged.") \
 	X("vm_replica_automatic", *vm->copy_host, vm->automatic, "Whether the VM would fail over to its replica on a host by itself.") \
 	X("vm_replica_old_disks", !*vm->site, vm->n_old_disks, "Hosts that keep disks of the VM from before a failover.") \
 	X("vm_replica_interval_seconds", vm->settings, vm->settings->interval_s, "Time between two syncs of the VM.") \

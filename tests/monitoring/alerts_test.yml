@@ -447,6 +447,17 @@ tests:
         eval_time: 15m
         exp_samples: [{labels: '{cluster="lab", severity="critical", vm="web"}', value: 1}]
 
+  - name: ReplicaDamaged
+    interval: 1m
+    input_series:
+      - {series: 'hvcluster_vm_replica_damaged{cluster="lab", vm="web", site="b"}', values: 0x9 1x70}
+    alert_rule_test:
+      - {alertname: HvclusterReplicaDamaged, eval_time: 14m, exp_alerts: []}
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="HvclusterReplicaDamaged", alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{labels: '{cluster="lab", severity="critical", vm="web"}', value: 1}]
+
   - name: ReplicaNeedsAdministrator
     interval: 1m
     input_series:

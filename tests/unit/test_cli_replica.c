@@ -561,8 +561,9 @@ Test(cli_replica, status_and_metrics_show_the_age)
 	must_lack(out, "_behind_seconds{cluster=\"lab\",vm=\"db1\"");
 	message_set(&add_replica("torn", "source", 1000)->state, "damaged");
 	one_is_behind();
-	must_have(says("metrics", HV_OK)->out,
-		  "_late{cluster=\"lab\",vm=\"torn\",site=\"berlin\"} 1\n");
+	out = says("metrics", HV_OK)->out;
+	must_have(out, "_damaged{cluster=\"lab\",vm=\"torn\",site=\"berlin\"} 1\n");
+	must_have(out, "_late{cluster=\"lab\",vm=\"torn\",site=\"berlin\"} 0\n");
 }
 
 Test(cli_replica, the_loss_of_the_site_is_forecast)
