@@ -50,7 +50,7 @@ static const char *own_obstacle(const struct view *v)
 		return "there is no need to force anything: this host is part of an active cluster";
 	if (access(REMOVED_MARK, F_OK) == 0)
 		return "this host was removed or replaced, and its cluster goes on without it: its "
-		       "VMs would run twice";
+		       "VMs would run twice. Give commands on another host";
 	if (s->disk_failed)
 		return "this host's disk failed: use another host, or repair it first";
 	switch (s->phase) {

@@ -67,8 +67,10 @@ static enum drain_item has_target(const struct cluster *c, const struct node *n,
 	const struct vm *left = n->leaving == NODE_STAYS ? followers_stranded(c, vm, target) : NULL;
 
 	if (left)
-		return stuck(ret_why, hv_xasprintf("VM %s must stay with it, and cannot come along",
-						   left->name));
+		return stuck(
+		    ret_why,
+		    hv_xasprintf("VM %s must stay with it, and cannot come along: stop that VM",
+				 left->name));
 	if (gate_open(c, GATE_FOLLOWERS_HOLD) && !called_to(vm) &&
 	    follower_goes_first(c, n, target))
 		return ITEM_MOVING;
