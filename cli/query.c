@@ -32,6 +32,7 @@ static enum client_result submit(struct cli *cli, const struct host_query *query
 	body.vm = (char *)(query->vm ? query->vm : "");
 	body.node = (char *)(query->node ? query->node : "");
 	body.all = query->all;
+	body.only_reads = query->only_reads;
 	if (query->request)
 		body.body = message_pack(query->request);
 	request.version = HV_IPC_VERSION;

@@ -12,6 +12,7 @@ struct host_query {
 	const char *vm;			 /* without `node` and `all`, its host is asked */
 	const char *node;		 /* without `vm`, `node` and `all`: this host */
 	bool all;
+	bool only_reads;     /* see QueryRequest */
 	bool quiet;	     /* failures are not reported */
 	uint32_t timeout_ms; /* 0: as long as the kind may take */
 	uint32_t accept_ms;  /* for clusterd's own answer; 0: half a minute */

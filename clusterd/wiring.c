@@ -134,7 +134,7 @@ static bool ask_need(void *user, const struct cluster *c, const struct operation
 	bool ready;
 
 	if (op->kind == OP_BACKUP_READ)
-		ready = need_question_of_backup(kept_cache_main(), c, vm, ret);
+		ready = need_question_of_reader(kept_cache_main(), c, vm, ret);
 	else if (op->kind == OP_TASK_STEP)
 		ready = need_question(kept_cache_main(), c, vm, ret);
 	else

@@ -188,7 +188,7 @@ static void tell_warnings(struct cli *cli, const Hv__StorageDrainResponse *plan)
 				   plan->vms[i]->warning);
 }
 
-/* The host refuses these moves, and the plan does not see the files (need_question.c). */
+/* The plan does not see the files. In a real drain the host gives the refusal (need_question.c). */
 static void find_old_bases(struct cli *cli, Hv__StorageDrainResponse *plan)
 {
 	for (size_t i = 0; i < plan->n_vms; i++) {
@@ -197,11 +197,14 @@ static void find_old_bases(struct cli *cli, Hv__StorageDrainResponse *plan)
 
 		if (!*vm->refusal && vm->n_moves)
 			found = write_check_newer_image(cli, vm->name);
-		if (!found)
-			continue;
-		message_set(&vm->refusal, found);
-		message_set(&vm->hint,
+		if (found && !write_check_image_forbids(cli, vm->name)) {
+			write_check_warn_of_image(cli, vm->name, found);
+		} else if (found && cli->options.dry_run) {
+			message_set(&vm->refusal, found);
+			message_set(
+			    &vm->hint,
 			    "give the VM that image with 'hvcluster vm edit', or delete it");
+		}
 	}
 }
 
@@ -249,8 +252,7 @@ enum hv_rc cmd_storage_drain(struct cli *cli)
 	rc = cli_ask_list(cli, HV__CONTROL_REQUEST__BODY_STORAGE_DRAIN, &request.base, &planned);
 	if (rc != HV_OK)
 		return rc;
-	if (cli->options.dry_run)
-		find_old_bases(cli, planned->storage_drain);
+	find_old_bases(cli, planned->storage_drain);
 	tell_warnings(cli, planned->storage_drain);
 	if (!move->keep_old)
 		trash_warn_of_drain(cli, cli->args[0]);

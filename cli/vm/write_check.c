@@ -120,12 +120,31 @@ char *write_check_newer_image(struct cli *cli, const char *vm)
 	return ask(cli, &query, &replies, &why) == HV_EXISTS ? hv_xstrdup(why) : NULL;
 }
 
+bool write_check_image_forbids(struct cli *cli, const char *vm)
+{
+	const struct host_query query = {
+	    .kind = HV_QUERY_START_CHECK, .vm = vm, .only_reads = true, .quiet = true};
+	_cleanup_replies_ struct host_replies replies = {0};
+	const char *why = "";
+
+	return ask(cli, &query, &replies, &why) != HV_OK;
+}
+
+void write_check_warn_of_image(struct cli *cli, const char *vm, const char *found)
+{
+	cli_notice(cli, NOTICE_COMMAND_WARNING, "VM %s may have too old a disk: %s", vm, found);
+}
+
 enum hv_rc write_check_latest(struct cli *cli, const char *vm, const char *done)
 {
 	const bool asks = !cli->options.ignore_images && hv_name_valid(vm);
 	_cleanup_free_ char *found = asks ? write_check_newer_image(cli, vm) : NULL;
 
-	return found ? refuse_older_disk(cli, done, found) : HV_OK;
+	if (found && write_check_image_forbids(cli, vm))
+		return refuse_older_disk(cli, done, found);
+	if (found)
+		write_check_warn_of_image(cli, vm, found);
+	return HV_OK;
 }
 
 enum hv_rc write_check_copy(struct cli *cli, const char *vm)

@@ -22,9 +22,12 @@ enum hv_rc write_check_start(struct cli *cli, const char *vm, bool *ret_late);
  * was found. Nothing is reported.
  */
 char *write_check_newer_image(struct cli *cli, const char *vm);
+/* Such an image was found. Does it also forbid reading the disks? See need_question_of_reader(). */
+bool write_check_image_forbids(struct cli *cli, const char *vm);
+void write_check_warn_of_image(struct cli *cli, const char *vm, const char *found);
 /*
- * Before a command that would pass a stopped VM's disks on as its present state: refuses as a start
- * does if there is such an image. `done` is the command's word: "cloned".
+ * Before a command that would pass a stopped VM's disks on as its present state: refuses or warns if
+ * there is such an image. `done` is the command's word: "cloned".
  */
 enum hv_rc write_check_latest(struct cli *cli, const char *vm, const char *done);
 /* As before a start, before the other site's rounds write to a VM's disks. */

@@ -473,25 +473,18 @@ void need_question_add_vms(const struct kept_cache *cache, const struct cluster 
 	add_vms_but(cache, c, NULL, q);
 }
 
-/* Of its answers the host takes only HV_EXISTS: a newer image lies on a disk of the stopped VM. */
-static bool ask_as_reader(struct kept_cache *cache, const struct cluster *c, const struct vm *vm,
-			  Hv__NeedQuestion **ret)
+bool need_question_of_reader(struct kept_cache *cache, const struct cluster *c, const struct vm *vm,
+			     Hv__NeedQuestion **ret)
 {
-	const bool ready = need_question_of_writer(cache, c, vm, NULL, ret);
+	bool on_lun = false, ready;
 
+	*ret = NULL;
+	for (size_t i = 0; i < vm->n_storage; i++)
+		on_lun |= !(vm->media_places >> i & 1) && text_starts(vm->storage[i], LUN_PLACES);
+	ready = !on_lun || need_question_of_writer(cache, c, vm, NULL, ret);
 	if (*ret && !(*ret)->before_start)
 		message_freep(ret);
 	return ready;
-}
-
-bool need_question_of_backup(struct kept_cache *cache, const struct cluster *c, const struct vm *vm,
-			     Hv__NeedQuestion **ret)
-{
-	*ret = NULL;
-	for (size_t i = 0; i < vm->n_storage; i++)
-		if (!(vm->media_places >> i & 1) && text_starts(vm->storage[i], LUN_PLACES))
-			return ask_as_reader(cache, c, vm, ret);
-	return true;
 }
 
 /* A move by hand was checked by its command, which has --ignore-images. */
@@ -512,7 +505,7 @@ bool need_question(struct kept_cache *cache, const struct cluster *c, const stru
 
 	*ret = NULL;
 	if (begins_move_of_drain(vm))
-		return ask_as_reader(cache, c, vm, ret);
+		return need_question_of_reader(cache, c, vm, ret);
 	while (strcmp(row->step, vm->task->step) != 0)
 		if (++row == rows + ARRAY_SIZE(rows))
 			return true;

@@ -27,11 +27,11 @@ bool need_question(struct kept_cache *cache, const struct cluster *c, const stru
 bool need_question_of_writer(struct kept_cache *cache, const struct cluster *c, const struct vm *vm,
 			     const Hv__AddCheck *add, Hv__NeedQuestion **ret);
 /*
- * For a job's backup of a stopped VM: after an array's rollback a merged overlay may lie on its disks
- * again. Only VMs on a shared LUN are asked about, since a job has no --ignore-images for the linked
- * clones that other tools make in folders.
+ * For work that takes a stopped VM's disks as its latest data. After an array's rollback a merged
+ * overlay may lie on them again; only that answer counts, HV_EXISTS. Only VMs on a shared LUN are asked
+ * about: in a folder such an image is usually another tool's linked clone.
  */
-bool need_question_of_backup(struct kept_cache *cache, const struct cluster *c, const struct vm *vm,
+bool need_question_of_reader(struct kept_cache *cache, const struct cluster *c, const struct vm *vm,
 			     Hv__NeedQuestion **ret);
 /* For all hosts, before a template ends: only each can search its own storages for clones. */
 bool need_question_of_template(struct kept_cache *cache, const struct cluster *c,

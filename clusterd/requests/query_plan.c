@@ -170,6 +170,16 @@ static enum hv_rc add_vm(const struct view *v, const Hv__QueryRequest *req, Hv__
 		   : add_owner(v, vm, plan, r);
 }
 
+static bool make_need(const struct view *v, const Hv__QueryRequest *req, const struct vm *vm,
+		      const Hv__AddCheck *add, Hv__NeedQuestion **ret)
+{
+	if (req->all)
+		return need_question_of_template(v->kept, v->c, vm, ret);
+	if (vm && req->only_reads)
+		return need_question_of_reader(v->kept, v->c, vm, ret);
+	return need_question_of_writer(v->kept, v->c, vm, add, ret);
+}
+
 /* HV_NOT_FOUND spares the host a query that has nothing to ask. */
 static enum hv_rc add_need(const struct view *v, const Hv__QueryRequest *req, Hv__QueryPlan *plan,
 			   Hv__ControlResponse *r)
@@ -180,9 +190,7 @@ static enum hv_rc add_need(const struct view *v, const Hv__QueryRequest *req, Hv
 	const struct vm *vm = add ? NULL : cluster_vm_by_name(v->c, req->vm);
 	const struct node *host = cluster_node(v->c, v->self);
 
-	if (host && v->kept &&
-	    !(req->all ? need_question_of_template(v->kept, v->c, vm, &plan->query->need)
-		       : need_question_of_writer(v->kept, v->c, vm, add, &plan->query->need)))
+	if (host && v->kept && !make_need(v, req, vm, add, &plan->query->need))
 		return view_fail(r, HV_TRY_AGAIN, SAME_COMMAND " again",
 				 "clusterd is still reading the VMs' definitions");
 	if (!plan->query->need)

@@ -164,6 +164,17 @@ def test_a_vm_that_is_added_again_does_not_start_below_its_latest_data(cluster):
     assert site.top() == f"{folder}/vda.qcow2"
 
 
+@pytest.mark.hosts(1)
+def test_a_linked_clone_of_another_tool_forbids_no_reading_of_its_base(cluster):
+    site = Site(cluster)
+    folder = site.create()
+    site.run("vm stop db --force")
+    site.sh(f"qemu-img create -f qcow2 -F qcow2 -b {site.top()} {folder}/mine.qcow2 && qemu-io -c 'write 0 1M' {folder}/mine.qcow2")
+    cluster.run("backups", "target", "add", "nas", "/srv/vms/nas")
+    for words in "vm backup db", "vm clone db twin", "vm export db /srv/vms/db.tar", "vm snapshot create db new":
+        assert "mine.qcow2" in cluster.run(*words.split(), "--wait").stderr, words
+
+
 def test_an_overlay_that_cannot_get_its_bases_owner_is_a_failure(build, tmp_path):
     base, overlay = tmp_path / "base", tmp_path / "overlay"
     base.write_bytes(bytes(65536))
