@@ -16,7 +16,6 @@
 #include <unistd.h>
 
 #define EXPORT "volume"
-#define START_POLL_MS 20
 #define PROGRESS_POLL_MS 200
 
 struct side {
@@ -45,8 +44,7 @@ static struct side served_side(const char *name)
 	socket = path_join(folder, "socket");
 	ready = path_join(folder, "ready");
 	s.server = volume_serve(name, EXPORT, socket, ready);
-	while (access(ready, F_OK) != 0 && !program_wait(s.server, START_POLL_MS))
-		continue;
+	program_await_file(s.server, ready);
 	s.socket = open(socket, O_PATH | O_CLOEXEC);
 	folder_clear(folder, DELETE_NO_DATA);
 	rmdir(folder);

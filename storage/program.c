@@ -24,6 +24,7 @@
 
 #define OUTPUT_MAX (2 * (size_t)HV_HV_FRAME_MAX) /* a message in hexadecimal */
 #define FAILED_FLUSH "qemu-img: Failed to flush "
+#define FILE_POLL_MS 5
 #define METER_MS 500
 #define METER_BYTES (4U << 20) /* more than an idle connection to Ceph reads in half an hour */
 
@@ -268,6 +269,12 @@ bool program_wait(struct program *p, uint32_t ms)
 	if (!atomic_load(&p->done))
 		TEMP_FAILURE_RETRY(poll(&ended, 1, (int)ms));
 	return atomic_load(&p->done);
+}
+
+void program_await_file(struct program *p, const char *path)
+{
+	while (access(path, F_OK) != 0 && !program_wait(p, FILE_POLL_MS))
+		continue;
 }
 
 uint32_t program_permille(struct program *p)

@@ -27,6 +27,8 @@ struct program *program_start_with(const char *const argv[], const void *input, 
 struct program *program_start_wordy(const char *const argv[], size_t output_max);
 /* Waits up to `ms`. True: the child has ended. */
 bool program_wait(struct program *p, uint32_t ms);
+/* Waits until the child has made this file, or has ended. */
+void program_await_file(struct program *p, const char *path);
 uint32_t program_permille(struct program *p);
 /* When the child last made progress, or was started. */
 uint64_t program_progress_us(struct program *p);

@@ -1,23 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "hypervisor/definition/domain_guest.h"
 
-#include "hypervisor/xml/tree.h"
-
 #include <string.h>
 
 /* ---- devices */
 
-static bool has_agent(xmlNodePtr devices)
+xmlNodePtr domain_agent_channel(xmlNodePtr devices)
 {
-	TREE_NAMED (n, devices, "channel") {
-		xmlNodePtr target = tree_child(n, "target");
-
-		/* libvirt talks to the agent only if the other end is its own socket */
-		if (tree_is(n, NULL, "type", "unix") && tree_is(target, NULL, "type", "virtio") &&
-		    tree_is(target, NULL, "name", DOMAIN_AGENT_CHANNEL))
-			return true;
-	}
-	return false;
+	/* libvirt talks to the agent only if the other end is its own socket */
+	TREE_NAMED (n, devices, "channel")
+		if (tree_is(n, NULL, "type", "unix") && tree_is(n, "target", "type", "virtio") &&
+		    tree_is(n, "target", "name", DOMAIN_AGENT_CHANNEL))
+			return n;
+	return NULL;
 }
 
 /* Every model counts, also "hyperv", to which Linux guests report nothing. */
@@ -53,7 +48,7 @@ void domain_guest_note(xmlNodePtr root, struct domain_info *info)
 	xmlNodePtr devices = tree_child(root, "devices");
 	xmlNodePtr balloon = tree_child(devices, "memballoon");
 
-	info->agent = has_agent(devices);
+	info->agent = domain_agent_channel(devices) != NULL;
 	info->panic = has_panic(devices);
 	info->watchdog = watchdog(devices);
 	info->autodeflate =

@@ -13,8 +13,11 @@
 #define HV_HYPERVISOR_DEFINITION_DOMAIN_GUEST_H
 
 #include "hypervisor/definition/domain_xml.h"
+#include "hypervisor/xml/tree.h"
 
 #define DOMAIN_AGENT_CHANNEL "org.qemu.guest_agent.0"
+/* NULL: there is none that libvirt would use. */
+xmlNodePtr domain_agent_channel(xmlNodePtr devices);
 
 enum domain_guest_need {
 	DOMAIN_NEEDS_AGENT,    /* a heartbeat is asked for */

@@ -83,11 +83,9 @@ static void add_from_arp(virDomainPtr d, Hv__VmAddresses *vm)
 static bool agent_is_connected(const char *xml)
 {
 	_cleanup_doc_ xmlDocPtr doc = tree_read(xml);
+	xmlNodePtr channel = domain_agent_channel(tree_section(doc, "devices"));
 
-	TREE_NAMED (n, tree_section(doc, "devices"), "channel")
-		if (tree_is(n, "target", "name", DOMAIN_AGENT_CHANNEL))
-			return !tree_is(n, "target", "state", "disconnected");
-	return false;
+	return channel && !tree_is(channel, "target", "state", "disconnected");
 }
 
 static struct known *ask(virDomainPtr d, const char *uuid)

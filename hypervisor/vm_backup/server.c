@@ -8,7 +8,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define START_POLL_MS 5
 #define STOP_MS 1000
 /* Large requests are cheaper, but only if qemu-nbd does not map the buffer of each one anew. */
 #define REQUEST_BYTES (2U << 20)
@@ -42,8 +41,7 @@ static char *make_socket_folder(struct server *s, const char *run_dir, const cha
 
 static void connect_when_ready(struct server *s, const char *name, const char *pid_file)
 {
-	while (access(pid_file, F_OK) != 0 && !program_wait(s->program, START_POLL_MS))
-		continue;
+	program_await_file(s->program, pid_file);
 	if (program_wait(s->program, 0)) {
 		folder_clear(s->folder, DELETE_NO_DATA);
 		rmdir(s->folder);

@@ -156,11 +156,10 @@ static void add_live_disk(struct live *l, const char *name)
 
 static char *find_agent_mark(const struct live *l)
 {
-	TREE_NAMED (n, tree_section(l->doc, "devices"), "channel")
-		if (tree_is(n, "target", "name", DOMAIN_AGENT_CHANNEL) &&
-		    tree_get(n, "alias", "name"))
-			return pull_port_mark(l->domain, tree_get(n, "alias", "name"));
-	return NULL;
+	xmlNodePtr channel = domain_agent_channel(tree_section(l->doc, "devices"));
+	const char *alias = tree_get(channel, "alias", "name");
+
+	return *alias ? pull_port_mark(l->domain, alias) : NULL;
 }
 
 void live_look(struct live *l)
