@@ -35,8 +35,12 @@ static enum hv_rc fetch_arrays(struct present *p, const char *name, json_t *into
 {
 	Hv__ArrayListRequest query = HV__ARRAY_LIST_REQUEST__INIT;
 	_cleanup_response_ Hv__ControlResponse *r = NULL;
-	enum hv_rc rc = PRESENT_ASK(p, ARRAY_LIST, &query, &r);
+	bool known;
+	enum hv_rc rc = present_has(p, GATE_ARRAYS, &known);
 
+	if (!known)
+		return rc;
+	rc = PRESENT_ASK(p, ARRAY_LIST, &query, &r);
 	for (size_t i = 0; rc == HV_OK && r && i < r->array_list->n_arrays; i++)
 		json_object_set_new(into, r->array_list->arrays[i]->name,
 				    array_object(r->array_list->arrays[i]));

@@ -223,8 +223,9 @@ def test_from_the_release_of_level(lab, cluster, level):
     guests = names(2)
     add_guests(lab, cluster, guests, on="host3")
     lab.install("host1", bindir())
-    if level == 18:  # the new command, while the former clusterd still runs
+    if level >= 18:  # the new program, while the former clusterd still runs
         assert guests[0] in cluster.run("export", host="host1").stdout
+    if level == 18:
         assert "level 19" in cluster.run("what-if", "lose", "host2", "--zone", "a", host="host1", check=False).stderr
     restart(lab, "host1")
     for host in lab.hosts:
