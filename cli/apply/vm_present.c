@@ -146,9 +146,12 @@ static enum hv_rc add_sizes(struct present *p, const char *name, json_t *disks)
 	if (!json_object_size(disks))
 		return HV_OK;
 	if (!take_sizes(p->usage, name, disks)) {
-		usage_ask(p->cli, name, NULL, &u);
+		if (p->lacks_sizes)
+			usage_ask(p->cli, name, NULL, &u);
+		else
+			usage_ask_patiently(p->cli, name, &u);
 		index_usage(u.figures, own);
-		take_sizes(own, name, disks);
+		p->lacks_sizes |= !take_sizes(own, name, disks);
 	}
 	json_object_foreach(disks, target, disk)
 	{

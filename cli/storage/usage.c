@@ -10,7 +10,7 @@
 #include <string.h>
 
 #define WAIT_MS 2000
-#define STORAGE_WAIT_MS 15000 /* every folder is read */
+#define LONG_WAIT_MS 15000 /* for a storage, every folder is read */
 #define RELAY_MS 1500
 
 void usage_done(struct usage *u)
@@ -18,7 +18,8 @@ void usage_done(struct usage *u)
 	host_replies_done(&u->replies);
 }
 
-void usage_ask(struct cli *cli, const char *vm, const char *storage, struct usage *ret)
+static void ask(struct cli *cli, const char *vm, const char *storage, uint32_t wait_ms,
+		struct usage *ret)
 {
 	Hv__UsageQuery request = HV__USAGE_QUERY__INIT;
 	struct host_query query = {
@@ -28,9 +29,9 @@ void usage_ask(struct cli *cli, const char *vm, const char *storage, struct usag
 	enum hv_rc rc;
 
 	request.storage = (char *)(storage ? storage : "");
-	request.wait_ms = storage ? STORAGE_WAIT_MS : WAIT_MS;
+	request.wait_ms = wait_ms;
 	query.timeout_ms = request.wait_ms + RELAY_MS;
-	query.accept_ms = WAIT_MS;
+	query.accept_ms = storage ? WAIT_MS : wait_ms;
 	deadline_ms = mono_ms() + request.wait_ms;
 	do {
 		host_replies_done(&ret->replies);
@@ -44,6 +45,16 @@ void usage_ask(struct cli *cli, const char *vm, const char *storage, struct usag
 		ret->error = response && *response->text ? response->text : hv_rc_text(rc);
 	else
 		ret->error = ret->figures ? "" : ret->replies.at[0].text;
+}
+
+void usage_ask(struct cli *cli, const char *vm, const char *storage, struct usage *ret)
+{
+	ask(cli, vm, storage, storage ? LONG_WAIT_MS : WAIT_MS, ret);
+}
+
+void usage_ask_patiently(struct cli *cli, const char *vm, struct usage *ret)
+{
+	ask(cli, vm, NULL, LONG_WAIT_MS, ret);
 }
 
 void usage_cell(struct table *t, enum colour colour, uint64_t bytes)

@@ -2,6 +2,7 @@
 """Sizes of disks and storages. tests/unit/test_usage.c has the ways in which files count."""
 
 import re
+import threading
 
 from labkit import PATIENCE, wait_until
 from support import bad_storage, bindfs, guests_on_extra
@@ -82,6 +83,18 @@ def test_a_small_storage_fills_up(lab, cluster):
     wait_until(lambda: "has room" in alerts(), PATIENCE, "the end of the alert")
     assert [line for line in alerts() if line in ("nearly full", "has room")] == ["nearly full", "has room"] and not warned()
     sh(f"test -e {SMALL}/left.qcow2")
+
+
+def test_an_export_outwaits_a_storage_that_is_slow(lab, cluster):
+    guests_on_extra(lab, cluster, ["far"])
+    whole = wait_until(lambda: "size: 1M" in (text := cluster.run("export").stdout) and text, PATIENCE, "an export with the size")
+    goes_on = threading.Timer(5, bindfs, (lab, "host1", "CONT"))
+    bindfs(lab, "host1", "STOP")
+    goes_on.start()
+    try:
+        assert cluster.run("export", host="host1").stdout == whole
+    finally:
+        goes_on.join()
 
 
 def test_a_storage_that_hangs_costs_only_its_own_figures(lab, cluster):
