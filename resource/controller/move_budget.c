@@ -2,6 +2,7 @@
 #include "resource/controller/move_budget.h"
 
 #include "resource/placement/rule.h"
+#include "resource/state/level.h"
 
 #define HOUR_US (3600 * HV_US_PER_S)
 
@@ -36,9 +37,15 @@ bool moves_enough(struct cluster *c, const struct vm *vm)
 	       moves_rest_until(c, vm->uplink.rest_us);
 }
 
-void moves_look_again(struct cluster *c)
+bool moves_pause_evictions(const struct cluster *c, const struct vm *vm)
 {
-	if (c->restless_us > c->now_us)
+	return vm->attempts && !vm->n_avoid && gate_open(c, GATE_CLAIMS_END);
+}
+
+/* All pauses share one timer. It rings now, and the other pauses set it anew. */
+void moves_end_pause(struct cluster *c, const struct vm *vm)
+{
+	if (vm->state == VM_BLOCKED && moves_pause_evictions(c, vm) && c->restless_us > c->now_us)
 		c->restless_us = c->now_us;
 }
 

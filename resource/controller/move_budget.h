@@ -19,8 +19,10 @@
 bool moves_enough(struct cluster *c, const struct vm *vm);
 /* Is that time still to come? If so, all that waits is looked at again then. */
 bool moves_rest_until(struct cluster *c, uint64_t over_us);
-/* A pause has ended early. All pauses share one timer: it rings now, and the others set it anew. */
-void moves_look_again(struct cluster *c);
+/* Has the VM's start failed wherever it was tried? Then it evicts others only after a pause. */
+bool moves_pause_evictions(const struct cluster *c, const struct vm *vm);
+/* The VM is about to change its state or lose its failures, so that pause needs no timer. */
+void moves_end_pause(struct cluster *c, const struct vm *vm);
 /* The pause of a VM that was moved too often may be over: if so, looks again at all that waits. */
 void moves_tick(struct cluster *c);
 /* Its VMs may be moved anew: an administrator has changed what they are moved for. */

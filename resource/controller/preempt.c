@@ -195,21 +195,12 @@ static bool waits_for_failover(const struct cluster *c, const struct vm *vm)
 	return false;
 }
 
-/*
- * A VM whose start has failed wherever it was tried would stop the same guests after each short
- * pause. Returns when it may evict again; 0 for any other VM.
- */
-static uint64_t rest_end_us(const struct cluster *c, const struct vm *vm)
+/* Without a long pause, such a VM would stop the same guests after each of its short ones. */
+static bool rests_after_failure(struct cluster *c, const struct vm *vm)
 {
-	if (!vm->attempts || vm->n_avoid || !gate_open(c, GATE_CLAIMS_END))
-		return 0;
-	return vm->since_us + backoff_us(FAILED_PAUSE_US, FAILED_PAUSE_MAX_US, vm->attempts);
-}
+	uint64_t pause_us = backoff_us(FAILED_PAUSE_US, FAILED_PAUSE_MAX_US, vm->attempts);
 
-void preempt_end_rest(struct cluster *c, const struct vm *vm)
-{
-	if (vm->state == VM_BLOCKED && rest_end_us(c, vm) > c->now_us)
-		moves_look_again(c);
+	return moves_pause_evictions(c, vm) && moves_rest_until(c, vm->since_us + pause_us);
 }
 
 /* Only VMs that it must be apart from keep it off this host, and their shutdown or move has begun. */
@@ -254,7 +245,7 @@ void preempt_for(struct cluster *c, struct vm *vm)
 
 	if (!c->tuning.preemption || c->arm != ARMED || waits_for_failover(c, vm))
 		return;
-	if (vm->group || moves_rest_until(c, rest_end_us(c, vm)) || !choose(c, vm, &best)) {
+	if (vm->group || rests_after_failure(c, vm) || !choose(c, vm, &best)) {
 		end_claim(c, vm);
 		return;
 	}

@@ -15,8 +15,6 @@
 
 /* It is BLOCKED. Begins what can be begun; called again whenever something has become free. */
 void preempt_for(struct cluster *c, struct vm *vm);
-/* The VM is about to change its state or lose its failures, so its pause needs no timer. */
-void preempt_end_rest(struct cluster *c, const struct vm *vm);
 /* The VM is BLOCKED. Are others leaving the host that it has claimed? */
 bool preempt_makes_room(const struct cluster *c, const struct vm *vm);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Starts that fail, and crashes: how often a VM is tried where, and when it is given up. */
-#include "resource/controller/preempt.h"
+#include "resource/controller/move_budget.h"
 #include "resource/controller/reservation.h"
 #include "resource/controller/vm/vm_machine.h"
 #include "resource/placement/placement.h"
@@ -189,7 +189,7 @@ bool vm_others_first(struct cluster *c, struct vm *vm)
 
 void vm_forget_failures(struct cluster *c, struct vm *vm)
 {
-	preempt_end_rest(c, vm);
+	moves_end_pause(c, vm);
 	vm->attempts = vm->restarts = 0;
 	vm->local_tries = vm->relocations = 0;
 	vm->crashes_here = vm->crash_moves = 0;

@@ -8,7 +8,6 @@
 #include "resource/controller/maintenance/node_shutdown.h"
 #include "resource/controller/vm/outage.h"
 #include "resource/controller/vm/overlay.h"
-#include "resource/controller/preempt.h"
 #include "resource/controller/reservation.h"
 #include "resource/controller/maintenance/roll_tied.h"
 #include "resource/controller/vm/route.h"
@@ -102,7 +101,7 @@ void vm_move(struct cluster *c, struct vm *vm, enum vm_state to, struct why why)
 	guest_moves(c, vm, to);
 	readiness_vm_moves(c, vm, to);
 	saved_state_changes(c, vm, to);
-	preempt_end_rest(c, vm);
+	moves_end_pause(c, vm);
 	vm->departure = DEPART_STOP;
 	vm_set_state(c, vm, to);
 	vm_set_retry(c, vm, 0);
@@ -165,7 +164,7 @@ void vm_running(struct cluster *c, struct vm *vm, struct why why)
 {
 	failover_vm_settled(c, vm, true, HV_OK);
 	moves_spend(c, vm);
-	preempt_end_rest(c, vm);
+	moves_end_pause(c, vm);
 	vm->arriving = false;
 	vm->attempts = 0;
 	vm->local_tries = 0;
