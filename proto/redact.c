@@ -81,8 +81,10 @@ static void redact_untyped(ProtobufCBinaryData *bytes, const struct redaction *h
 		unknown[i] = misfit(*bytes, how->types[i]);
 		least = unknown[i] < least ? unknown[i] : least;
 	}
-	if (least == SIZE_MAX)
+	if (least == SIZE_MAX) {
 		wipe(bytes);
+		return;
+	}
 	for (size_t i = 0; bytes->len && i < how->n_types; i++)
 		if (unknown[i] == least)
 			redact_packed(bytes, how->types[i], how);

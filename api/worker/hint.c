@@ -237,7 +237,7 @@ void hint_translate(const struct route *route, json_t *error)
 	name_parameters(route, error);
 	for (size_t i = 0; i < json_array_size(ways); i++)
 		translate_parts(route, json_array_get(ways, i), &hint);
-	if (!request && is_undeclared(ways))
+	if (!request && hint.data && is_undeclared(ways))
 		request = with_parameters(route, hint.data);
 	if (request || hint.len)
 		json_object_set_new(error, "hint", request ? request : json_text(hint.data));
