@@ -45,6 +45,7 @@ struct question {
 static void found_record_done(struct found_record *r)
 {
 	message_freep(&r->found);
+	/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): clang 14 misses a struct's assignment */
 	free(r->host);
 }
 

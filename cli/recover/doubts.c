@@ -43,6 +43,7 @@ static bool was_left_later(const struct recovery *r, const struct recovered_vm *
 	const struct found_state *basis = vm->definition == DEFINED_BY_RECORD ? vm->record : &saved;
 	const char *file;
 
+	hv_assert(basis);
 	if (is_on_its_host(vm, s) && keeps_file_beside(vm, s->found->record, &file))
 		return true;
 	return vm->action == RECOVER_KEEP && vm->definition != DEFINED_BY_POINT &&

@@ -292,7 +292,7 @@ static void read_former(const Hv__VmAdd *add, const Hv__VmFiles *files, struct n
 
 static bool makes_seed(const Hv__VmFiles *files)
 {
-	for (size_t i = 0; files && i < files->n_files; i++)
+	for (size_t i = 0; i < files->n_files; i++)
 		if (files->files[i]->kind == HV__NEW_FILE__KIND__SEED)
 			return true;
 	return false;
@@ -302,7 +302,7 @@ static bool makes_seed(const Hv__VmFiles *files)
 static enum hv_rc wish_for_new_nic(struct wishing *w, Hv__VmAdd *add, const Hv__VmFiles *files,
 				   const struct vm_nic *nic, uint32_t number)
 {
-	const bool has_default_seed = makes_seed(files) && !*files->network_config;
+	const bool has_default_seed = files && !*files->network_config && makes_seed(files);
 	const struct network *net = cluster_network_on(w->c, nic->bridge);
 	struct nic_ask ask = {0};
 	enum hv_rc rc;

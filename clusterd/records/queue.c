@@ -314,7 +314,7 @@ static Hv__RecordOrder *order_of(const struct record_moment *m, const Hv__Record
 	if (vm)
 		sites = record_sites_of(m->c, vm, kept_cache_read(m->kept, m->c, vm), m->self);
 	site = record_site_find(&sites, e->site);
-	if (e->leaves == (site && site->is_ours))
+	if (e->leaves == (vm && site && site->is_ours))
 		return NULL;
 	message_set(&o->uuid, e->vm->uuid);
 	message_set(&o->site, e->site);
