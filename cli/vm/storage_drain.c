@@ -2,6 +2,7 @@
 /* `storage drain`: asks for the plan, begins the cluster's operation, and tells what came of each VM. */
 #include "cli/vm/storage_drain.h"
 
+#include "base/clock.h"
 #include "base/plural.h"
 #include "cli/dry_run.h"
 #include "cli/output/notice.h"
@@ -14,6 +15,8 @@
 
 #include <jansson.h>
 #include <string.h>
+
+#define LOOK_MS 30000 /* a failing storage must not hold up its own drain for each VM */
 
 static void show_vm(struct cli *cli, const Hv__DrainedVm *vm)
 {
@@ -191,10 +194,18 @@ static void tell_warnings(struct cli *cli, const Hv__StorageDrainResponse *plan)
 /* The plan does not see the files. In a real drain the host gives the refusal (need_question.c). */
 static void find_old_bases(struct cli *cli, Hv__StorageDrainResponse *plan)
 {
+	const uint64_t end_ms = mono_ms() + LOOK_MS;
+
 	for (size_t i = 0; i < plan->n_vms; i++) {
 		Hv__DrainedVm *vm = plan->vms[i];
 		_cleanup_free_ char *found = NULL;
 
+		if (!cli->options.dry_run && mono_ms() > end_ms) {
+			cli_notice(cli, NOTICE_NOT_CHECKED,
+				   "from VM %s on, the disks were not searched for newer images",
+				   vm->name);
+			return;
+		}
 		if (!*vm->refusal && vm->n_moves)
 			found = write_check_newer_image(cli, vm->name);
 		if (found && !write_check_image_forbids(cli, vm->name)) {
