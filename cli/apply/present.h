@@ -15,7 +15,7 @@ struct present {
 	bool stale;
 	json_t *storages;	  /* present_storage() */
 	json_t *usage;		  /* the disks of all VMs, if there are many */
-	bool lacks_sizes;	  /* so a storage may hang, and must not delay each further VM */
+	bool lacks_sizes;	  /* a disk's size was not found: further VMs get the short wait */
 	struct snapshot snapshot; /* present_state() */
 };
 void present_init(struct present *p, struct cli *cli, bool changes);

@@ -131,7 +131,7 @@ static void name_doubts(const struct lun_change *c, const struct vm *vm)
 	_cleanup_usage_ struct usage u = {0};
 	struct cli *cli = c->cli;
 
-	usage_ask_patiently(cli, vm->name, &u);
+	usage_ask(cli, vm->name, NULL, &u);
 	if (u.figures) {
 		name_lost_disks(cli, vm->name, u.figures);
 		name_overlays_elsewhere(c, vm, u.figures);

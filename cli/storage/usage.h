@@ -18,7 +18,7 @@ void usage_done(struct usage *u);
  * nothing: a view is shown without these figures rather than not at all.
  */
 void usage_ask(struct cli *cli, const char *vm, const char *storage, struct usage *ret);
-/* The same for a command whose result would be incomplete without them: it outwaits a busy storage. */
+/* Asks about a VM, and waits longer: for a command whose result is incomplete without the sizes. */
 void usage_ask_patiently(struct cli *cli, const char *vm, struct usage *ret);
 
 /* Adds a cell with a size, which is empty if that is not known. */

@@ -79,7 +79,7 @@ static bool has_stayed(const struct planning *p, size_t n)
 	       trash_name_exists(item->name, false);
 }
 
-/* The snapshots of such an image are still on it, unless somebody has deleted them there. */
+/* An image that has stayed still has the VM's snapshots, unless somebody has deleted them there. */
 static void add_stayed_snapshots(struct planning *p)
 {
 	for (size_t i = 0; i < p->record->n_snapshot_files; i++) {

@@ -195,7 +195,7 @@ static bool waits_for_failover(const struct cluster *c, const struct vm *vm)
 	return false;
 }
 
-/* Without a long pause, such a VM would stop the same guests after each of its short ones. */
+/* A VM whose start fails everywhere would stop the same guests at each retry, so it pauses. */
 static bool rests_after_failure(struct cluster *c, const struct vm *vm)
 {
 	uint64_t pause_us = backoff_us(FAILED_PAUSE_US, FAILED_PAUSE_MAX_US, vm->attempts);
